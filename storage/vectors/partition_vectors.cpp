@@ -171,10 +171,9 @@ uint64_t PartitionVectors::row_growth_bytes() const {
 }
 
 uint64_t PartitionVectors::wanted_bytes(uint64_t rows) const {
-  const uint64_t wanted = bytes() + space_.refining_bytes() + graph_growth_bytes_;
-  if (!uncached()) return wanted;
-  const uint64_t missing = rows - std::min(rows, size_);
-  return wanted + row_growth_bytes() + missing * (space_.codec.code_bytes(space_.codec.usual_precision()) + kVectorEntryBytes);
+  // Loading goes on only while there is room for one more row.
+  const uint64_t missing = uncached() ? rows - std::min(rows, size_) + 1 : 0;
+  return bytes() - space_.bytes() + space_.refined_bytes(missing) + graph_growth_bytes_ + missing * kVectorEntryBytes;
 }
 
 SetCandidates PartitionVectors::search(const VectorSearch& search) const {

@@ -17,6 +17,8 @@ constexpr size_t kVectorRowsPerStep = 512;
 constexpr size_t kVectorBytesPerStep = 4 * 1024 * 1024;
 // A search that was slow for lack of floats is reported for this long, so that occasional ones keep the problem listed.
 constexpr std::chrono::minutes kLackOfFloatsReported{5};
+// A cache that only just fits may soon be coarse again, so it pauses before it reads all of its rows once more.
+constexpr std::chrono::minutes kTightRefiningPause{1};
 constexpr model::Backoff<std::chrono::seconds> kVectorLoadBackoff(std::chrono::seconds(5), std::chrono::hours(1));
 
 model::Failure<std::string> unreadable_vector(std::string_view why) {
@@ -98,19 +100,25 @@ bool VectorCache::step() {
     discard();
     return false;
   }
-  if (vectors_ && coarsen_to(planned_bytes())) {
-    more = true;
-  } else if (vectors_ && vectors_->bytes() > share_bytes_) {
-    const std::lock_guard writing(gate_);
-    vectors_->shed_to(share_bytes_);
-    reload_from_.reset();
-    searchable_ = true;
-    more = !changed_.first(1).empty();  // what was shed is not loaded again at once
-  }
+  if (vectors_) more = shrink_to_share(*more);
   if (lacks_memory() && !std::exchange(warned_of_memory_, true))
     services_.warn(name_ + " does not fit into memory, so its searches are slower; raise --vector-memory");
   publish_totals();
   return *more;
+}
+
+// Returns whether there is more to do, which is `more` if the cache fits.
+bool VectorCache::shrink_to_share(bool more) {
+  // While codes are refined, two pools have a partly used chunk. That passes, and must not undo the work.
+  if (reload_from_ && fits_refined()) return more;
+  if (reload_from_) has_coarse_codes_ = vectors_->space().coarse_codes() != 0;
+  reload_from_.reset();
+  if (coarsen_to(planned_bytes())) return true;
+  if (vectors_->bytes() <= share_bytes_) return more;
+  const std::lock_guard writing(gate_);
+  vectors_->shed_to(share_bytes_);
+  searchable_ = true;
+  return !changed_.first(1).empty();  // what was shed is not loaded again at once
 }
 
 void VectorCache::take_import() {
@@ -141,9 +149,10 @@ VectorCache::Progress VectorCache::advance() {
   }
   // Changes come first, because every search reads their rows.
   if (Progress more = read_rows(changed_, VectorPrecision::kBytes); !more || *more) return more;
+  if (reload_from_) return load_rows();
   if (vectors_->uncached()) {
     if (vectors_->row_growth_bytes() <= spare_bytes()) return load_rows();
-    if (make_room(vectors_->row_growth_bytes())) return true;
+    if (start_refining() || make_room(vectors_->row_growth_bytes())) return true;
     unrestored_.reset();
     has_read_file_ = false;
     unsaved_nodes_ = 0;
@@ -157,7 +166,8 @@ VectorCache::Progress VectorCache::advance() {
   }
   const bool extended = extend_graphs();
   save_if_due();
-  const Progress raised = raise_precision();
+  if (start_refining()) return true;
+  const Progress raised = read_floats();
   return raised && extended ? Progress(true) : raised;
 }
 
@@ -205,6 +215,7 @@ VectorCache::Progress VectorCache::load_rows() {
   const std::lock_guard writing(gate_);
   if (reloads) {
     reload_from_ = next;
+    next_tight_refining_ = Clock::now() + kTightRefiningPause;
   } else {
     vectors_->cover_until(next);
   }
@@ -257,14 +268,18 @@ bool VectorCache::extend_graphs() {
   return true;
 }
 
-// Both kinds wait for memory to be plentiful, so that they are not soon undone.
-VectorCache::Progress VectorCache::raise_precision() {
-  const uint64_t partly_used_chunks = std::clamp<uint64_t>(wanted_bytes_ / 4, 256 * 1024, 4 * 1024 * 1024);
-  if (has_coarse_codes_ && wanted_bytes_ + wanted_bytes_ / 32 + partly_used_chunks <= share_bytes_) {
-    has_coarse_codes_ = false;
-    reload_from_ = vectors_->range().from;
-  }
-  if (reload_from_) return load_rows();
+// The limit is the one at which codes become coarse, so a shortage in the past does not decide whether a cache fits.
+bool VectorCache::start_refining() {
+  if (!has_coarse_codes_ || !fits_refined()) return false;
+  const bool is_tight = vectors_->wanted_bytes(rows_) > planned_bytes() - planned_bytes() / 8;
+  if (is_tight && Clock::now() < next_tight_refining_) return false;
+  has_coarse_codes_ = false;
+  reload_from_ = vectors_->range().from;
+  return true;
+}
+
+// Floats wait for memory to be plentiful, so that they are not soon dropped again.
+VectorCache::Progress VectorCache::read_floats() {
   if (has_coarse_codes_ || totals_.bytes > services_.options.memory_bytes / 4 * 3) {
     if (!crowded_.first(1).empty()) floats_lack_memory_until_ = Clock::now() + kLackOfFloatsReported;
     crowded_.start();
@@ -297,13 +312,10 @@ bool VectorCache::coarsen_to(uint64_t bytes) {
   if (!continues()) return false;
   const std::lock_guard writing(gate_);
   if (vectors_->cancel_renewals()) return true;
-  const uint64_t before = vectors_->space().refining_bytes();
+  const size_t before = vectors_->space().coarse_codes();
   // It frees more than a step adds.
   for (size_t i = 0; i < 4 * kVectorRowsPerStep && continues(); ++i) vectors_->coarsen();
-  if (vectors_->space().refining_bytes() > before) {
-    has_coarse_codes_ = true;
-    reload_from_.reset();
-  }
+  if (vectors_->space().coarse_codes() > before) has_coarse_codes_ = true;
   return true;
 }
 

@@ -56,11 +56,14 @@ class VectorCache {
   Progress load_rows();
   void restore_graphs();
   bool extend_graphs();
-  Progress raise_precision();
+  bool start_refining();
+  Progress read_floats();
 
   // The cache plans to fill only part of its share. The rest takes the writes that arrive when it is full.
   uint64_t planned_bytes() const { return share_bytes_ - share_bytes_ / 8; }
   uint64_t spare_bytes() const;
+  bool fits_refined() const { return vectors_->wanted_bytes(rows_) <= planned_bytes(); }
+  bool shrink_to_share(bool more);
   bool make_room(uint64_t bytes);
   bool coarsen_to(uint64_t bytes);
   bool lacks_memory() const;
@@ -97,6 +100,7 @@ class VectorCache {
   uint64_t rows_ = 0;
   uint64_t share_bytes_ = 0;
   bool has_coarse_codes_ = false;
+  Clock::time_point next_tight_refining_;
   bool graphs_lack_memory_ = false;
   Clock::time_point floats_lack_memory_until_;
   bool warned_of_memory_ = false;

@@ -50,9 +50,10 @@ uint64_t VectorSpace::coarsening_bytes() const {
   return pool(kFloats).size() * (codec.code_bytes(kFloats) - least) + pool(kBytes).size() * (codec.code_bytes(kBytes) - least);
 }
 
-uint64_t VectorSpace::refining_bytes() const {
-  using enum VectorPrecision;
-  return pool(kNibbles).size() * (codec.code_bytes(kBytes) - codec.code_bytes(kNibbles));
+uint64_t VectorSpace::refined_bytes(uint64_t more_codes) const {
+  const VectorPool& usual = pool(codec.usual_precision());
+  const uint64_t in_other_pools = bytes() - usual.bytes() - pool(VectorPrecision::kNibbles).bytes();
+  return in_other_pools + usual.bytes_for(usual.size() + coarse_codes() + more_codes);
 }
 
 uint32_t VectorPoints::find(uint64_t hash) const {

@@ -28,9 +28,11 @@ class VectorSpace {
   void coarsen();
 
   uint64_t bytes() const;
-  // What coarsening all codes would free, and what turning all nibbles into bytes would take.
+  // What coarsening all codes would free.
   uint64_t coarsening_bytes() const;
-  uint64_t refining_bytes() const;
+  // What bytes() would be with all nibbles turned into bytes, and with so many more codes.
+  uint64_t refined_bytes(uint64_t more_codes) const;
+  size_t coarse_codes() const { return pool(VectorPrecision::kNibbles).size(); }
 
  private:
   std::array<VectorPool, 4> pools_;

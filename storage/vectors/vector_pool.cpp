@@ -3,6 +3,7 @@
 
 #include <sys/mman.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
 
@@ -13,6 +14,7 @@ namespace {
 
 constexpr size_t kSmallChunkBytes = 128 * 1024;
 constexpr size_t kHugePageBytes = 2 * 1024 * 1024;
+constexpr size_t kSmallChunksMax = 4 * kHugePageBytes / kSmallChunkBytes;
 
 // It is mapped directly, because the allocator would leave the advice on memory that it uses again for other things.
 std::shared_ptr<void> map_huge_page() {
@@ -29,7 +31,16 @@ std::shared_ptr<void> map_huge_page() {
 
 uint64_t VectorPool::growth_bytes() const {
   if (!chunks_.empty() && (chunks_.back().codes + 1) * code_bytes_ <= chunks_.back().bytes) return 0;
-  return bytes_ < 4 * kHugePageBytes ? kSmallChunkBytes : kHugePageBytes;
+  return chunks_.size() < kSmallChunksMax ? kSmallChunkBytes : kHugePageBytes;
+}
+
+uint64_t VectorPool::bytes_for(uint64_t codes) const {
+  const auto in_chunks = [this](uint64_t count, uint64_t chunk_bytes) {
+    const uint64_t per_chunk = chunk_bytes / code_bytes_;
+    return (count + per_chunk - 1) / per_chunk * chunk_bytes;
+  };
+  const uint64_t in_small_chunks = std::min<uint64_t>(codes, kSmallChunksMax * (kSmallChunkBytes / code_bytes_));
+  return in_chunks(in_small_chunks, kSmallChunkBytes) + in_chunks(codes - in_small_chunks, kHugePageBytes);
 }
 
 VectorCode& VectorPool::last() const {

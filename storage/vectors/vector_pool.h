@@ -25,6 +25,8 @@ class VectorPool {
   uint64_t bytes() const { return bytes_; }
   // What the next add() allocates.
   uint64_t growth_bytes() const;
+  // What bytes() is when the pool has so many codes.
+  uint64_t bytes_for(uint64_t codes) const;
 
  private:
   struct Chunk {

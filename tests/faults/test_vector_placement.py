@@ -131,7 +131,6 @@ def test_a_node_that_returns_ends_the_problem(own_cluster, remedy):
     wait_until(lambda: not any(map(memory_problems, ports)), "the problem is gone")
 
 
-@pytest.mark.xfail(reason="some of the first nodes still report the problem after the index has spread", strict=False)
 def test_added_nodes_end_the_problem(own_cluster):
     cluster = own_cluster(args=["--vector-memory", "1MB", "--partitions-per-table", "6", "--split-size", "0"])
     load(cluster.client(attempts=10), cluster.ports()[0], count=3000, dimensions=1024)

@@ -183,6 +183,44 @@ TEST_F(WideVectorCacheTest, GivesUpPrecisionThenItsGraphThenEntriesAndRegainsThe
   EXPECT_LT(totals_.bytes, VectorGraph::bytes_for(1000) + 1000 * 1500);
 }
 
+TEST_F(WideVectorCacheTest, RecoversFromAShortageInTheMemoryThatSufficedBefore) {
+  services_.options.graph_min = 10'000;
+  // With 514 rows, the first step of refining leaves two codes in a chunk of their own.
+  for (const uint64_t rows : {1000, 514, 230, 100}) {
+    while (state_.applied.items > rows) write("k" + std::to_string(--state_.applied.items), std::nullopt);
+    for (const uint64_t percent : {90, 70, 50, 30}) {
+      SCOPED_TRACE(testing::Message() << rows << " rows in " << percent << " % of their memory");
+      const auto fits_into = [&](uint64_t bytes) {
+        services_.options.memory_bytes = bytes;
+        settle();
+        EXPECT_LE(totals_.bytes, bytes);
+        return !cache_->status().lacks_memory;
+      };
+      cache_->unload();
+      cache_.emplace(services_, totals_, table_, state_.partition, state_.space);
+      ASSERT_TRUE(fits_into(10'000'000));
+      const uint64_t needed = totals_.bytes;
+      const uint64_t enough = (needed + needed / 50) * 8 / 7;
+      ASSERT_TRUE(fits_into(enough));
+      ASSERT_FALSE(fits_into(needed * percent / 100));
+      EXPECT_TRUE(fits_into(enough));
+      EXPECT_EQ(totals_.vectors, rows);
+      EXPECT_GE(totals_.bytes, needed - needed / 50);
+    }
+  }
+}
+
+TEST(VectorPoolSize, IsKnownInAdvance) {
+  constexpr size_t kCodeBytes = 4160;
+  const OwnedCode code(kCodeBytes);
+  VectorPool pool(kCodeBytes);
+  CodeTable table(3000);
+  for (uint32_t number = 0; number < table.size(); ++number) {
+    ASSERT_EQ(pool.bytes_for(number), pool.bytes()) << number;
+    pool.add(*code, table, number);
+  }
+}
+
 TEST_F(WideVectorCacheTest, ReadsTheFloatsOfEntriesThatASearchCouldNotTellApart) {
   for (int i = 1; i < 200; ++i) write("k" + std::to_string(i), -i);
   settle();
