@@ -244,6 +244,24 @@ groups:
           runbook: docs/runbook.md#statorvectormemorylow
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorvectormemorylow'
 
+      - alert: StatorCollectionsSplit
+        expr: stator_problems{kind="collections_split"} > 0
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }} reports a table whose stream does not keep the order of some partition keys"
+          runbook: docs/runbook.md#statorcollectionssplit
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorcollectionssplit'
+
+      - alert: StatorCollectionKeptWhole
+        expr: stator_problems{kind="collection_kept_whole"} > 0
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "A large or busy item collection on {{ $labels.instance }} is kept whole for the order of its stream"
+          runbook: docs/runbook.md#statorcollectionkeptwhole
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorcollectionkeptwhole'
+
       - alert: StatorHotKey
         expr: stator_problems{kind="hot_key"} > 0
         for: 10m

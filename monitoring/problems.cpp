@@ -78,6 +78,12 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Remove the cause that the error names. The job is retried automatically."},
     {ProblemKind::kVectorMemoryLow, "vector_memory_low", "warning", "StatorVectorMemoryLow", false,
      "Raise --vector-memory or add nodes. Searches still work, but take longer."},
+    {ProblemKind::kCollectionsSplit, "collections_split", "info", "StatorCollectionsSplit", false,
+     "If the order of each item is enough, tag the table with stator:split-collections=on. Otherwise copy it into a new table "
+     "that has a stream."},
+    {ProblemKind::kCollectionKeptWhole, "collection_kept_whole", "info", "StatorCollectionKeptWhole", false,
+     "This keeps its stream records in order. If the order of each item is enough, tag the table with "
+     "stator:split-collections=on."},
     {ProblemKind::kHotKey, "hot_key", "info", "StatorHotKey", false,
      "Contributor Insights shows the key. Spread its requests over several partition keys, or cache the item."},
     {ProblemKind::kCertificateExpiring, "certificate_expiring", "info", "StatorCertificateExpiring", false,

@@ -41,6 +41,8 @@ enum class ProblemKind : uint8_t {
   kTriggerFailing,
   kJobFailing,
   kVectorMemoryLow,
+  kCollectionsSplit,
+  kCollectionKeptWhole,
   kHotKey,
   kCertificateExpiring,
   kMovesPaused,

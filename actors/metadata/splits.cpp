@@ -10,6 +10,7 @@
 #include "actors/runtime/clock.h"
 #include "cluster/metadata/rebalance.h"
 #include "cluster/metadata/vector_placement.h"
+#include "cluster/metadata/whole_collections.h"
 
 namespace stator::actors {
 namespace {
@@ -22,20 +23,30 @@ std::string partition_count_text(const std::string& table, size_t partitions) {
   return "'" + table + "' has " + std::to_string(partitions) + (partitions == 1 ? " partition" : " partitions");
 }
 
+// A stream or a tag may have changed since the split point was searched for.
+void forget_outdated_wish(const cluster::ClusterState& state, PartitionPort& port) {
+  const cluster::Partition* partition = state.partitions.get(port.partition());
+  if (partition == nullptr) return;
+  const std::string whole = port.split_wish.whole_collection();
+  const bool is_released = !whole.empty() && cluster::may_split_at(state, *partition, whole);
+  if (is_released || !cluster::may_split_at(state, *partition, port.split_wish.at())) port.split_wish.forget();
+}
+
 }  // namespace
 
 void SplitCoordinator::check_partitions(const JobStep& step) const {
   const std::vector<std::shared_ptr<PartitionPort>> led = view_.led.serving();
   const ClusterView::StatePtr state = view_.state();
   for (const auto& port : led) {
+    if (state) forget_outdated_wish(*state, *port);
     uint64_t bytes_max = view_.split_policy.bytes;
     if (state && cluster::outgrows_vector_memory(*state, port->partition(), port->items, view_.vector_memory_bytes))
       bytes_max = std::min<uint64_t>(bytes_max, 1);  // it is too large already, unless splits by size are off
     if (!port->split_wish.look(steady_micros(), bytes_max, port->bytes)) continue;
-    const bool accepted = readers_.try_submit([port, &items = items_] {
-      cluster::SplitPoint point = find_split_point(items, port->partition());
+    const bool accepted = readers_.try_submit([port, state, &items = items_] {
+      auto [point, whole_collection] = find_split_point(items, state.get(), port->partition());
       if (point.at.empty()) spdlog::warn("{}", point.text);
-      port->split_wish.found(std::move(point.at));
+      port->split_wish.found(std::move(point.at), std::move(whole_collection));
     });
     if (!accepted) step.fail("The readers are busy: partition " + std::to_string(port->partition().value) + " is checked later");
   }
@@ -60,8 +71,10 @@ void SplitCoordinator::ask_split_point(model::PartitionId partition, std::functi
   const auto leader = view_.leaders.details(partition);
   if (!leader) return found({{}, {}, "partition " + std::to_string(partition.value) + " has no leader"});
   if (leader->node == view_.self()) {
-    if (!readers_.try_submit([&items = items_, partition, found] { found(find_split_point(items, partition)); }))
-      found({{}, {}, "the node's readers are busy"});
+    const bool accepted = readers_.try_submit([&items = items_, state = view_.state(), partition, found] {
+      found(find_split_point(items, state.get(), partition).point);
+    });
+    if (!accepted) found({{}, {}, "the node's readers are busy"});
     return;
   }
   view_.link.load()->call(leader->node, static_cast<uint16_t>(cluster::FrameKind::kSplitPoint),
@@ -77,8 +90,8 @@ void SplitCoordinator::answer_split_point(const net::LinkBody& body, net::Reply 
   const auto asked = cluster::decode_split_point(*body);
   if (!asked.ok()) return reply(model::Failure(std::string("the request could not be read")));
   auto held = std::make_shared<net::Reply>(std::move(reply));
-  const bool accepted = readers_.try_submit([&items = items_, partition = asked->partition, held] {
-    (*held)(cluster::encode_split_point(find_split_point(items, partition)));
+  const bool accepted = readers_.try_submit([&items = items_, state = view_.state(), partition = asked->partition, held] {
+    (*held)(cluster::encode_split_point(find_split_point(items, state.get(), partition).point));
   });
   if (!accepted) (*held)(model::Failure(std::string("the node's readers are busy")));
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cluster/load/work_cost.h"
+#include "cluster/metadata/whole_collections.h"
 
 namespace stator::actors {
 namespace {
@@ -13,8 +14,12 @@ namespace {
 // Keys are sampled from this pressure on. It is below a third, because a partition's three replicas may share its reads.
 constexpr double kSamplingPressure = 0.2;
 
-monitoring::Problem hot_key_problem(const model::Table& table, model::PartitionId partition) {
-  const std::string subject = "partition " + std::to_string(partition.value) + " of table " + table.name;
+monitoring::Problem hot_key_problem(const model::Table& table, const cluster::LoadWatch& watch) {
+  const std::string subject = "partition " + std::to_string(watch.load().partition.value) + " of table " + table.name;
+  if (const std::string key = cluster::keeps_collection_order(table) ? watch.busy_collection() : std::string(); !key.empty()) {
+    return make_problem(monitoring::ProblemKind::kCollectionKeptWhole, subject,
+                        subject + " is busy, but " + cluster::describe_collection(key) + " is kept whole");
+  }
   const char* cause = table.local_indexes.empty() ? "the same items, or to keys in order" : "one partition key";
   return make_problem(monitoring::ProblemKind::kHotKey, subject,
                       subject + " is busy, and a split would not help: most of its requests go to " + cause);
@@ -66,8 +71,9 @@ void LoadMonitor::measure(JobTime now) {
       watch.forget_cuts();
       port->held->load.set_sample_interval(0);
     } else {
-      port->held->load.set_sample_interval(watch.look_for_cuts(table->local_indexes.empty()));
-      if (pressure >= 1 && watch.has_hot_key() && !table->restore) hot_keys.push_back(hot_key_problem(*table, port->partition()));
+      // The load of a restore passes, and the table's owner has had no chance yet to turn on its stream.
+      port->held->load.set_sample_interval(watch.look_for_cuts(cluster::may_split_collections(*table) && !table->restore));
+      if (pressure >= 1 && watch.has_hot_key() && !table->restore) hot_keys.push_back(hot_key_problem(*table, watch));
     }
   }
   std::erase_if(watches_, [](const auto& one) { return one.second.is_idle(); });

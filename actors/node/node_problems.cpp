@@ -16,6 +16,7 @@
 #include "cluster/metadata/fault_tolerance.h"
 #include "cluster/metadata/move_plan.h"
 #include "cluster/metadata/repair_targets.h"
+#include "cluster/metadata/whole_collections.h"
 #include "model/text.h"
 
 namespace stator::actors {
@@ -56,6 +57,29 @@ void add_lack_of_vector_memory(const ClusterView& view, const NodeStorage& stora
     const std::string subject = "vector index " + cache.index + " on " + node_subject(view.self().value);
     if (!has_problem(problems, ProblemKind::kVectorMemoryLow, subject))
       problems.push_back(make_problem(ProblemKind::kVectorMemoryLow, subject, subject + " does not fit into memory"));
+  }
+}
+
+// LoadMonitor reports the collections that are too busy.
+void add_collection_problems(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
+  for (const auto& [id, key] : cluster::find_split_collections(state)) {
+    const model::Table* table = state.find(id);
+    if (table == nullptr || table->hidden()) continue;
+    const std::string subject = "table " + table->name;
+    problems.push_back(make_problem(ProblemKind::kCollectionsSplit, subject,
+                                    subject +
+                                        " has split collections, whose stream records are in order only for each item; one is " +
+                                        cluster::describe_collection(key)));
+  }
+  for (const auto& port : view.led.serving()) {
+    const std::string key = port->split_wish.whole_collection();
+    const cluster::Partition* partition = key.empty() ? nullptr : state.partitions.get(port->partition());
+    const model::Table* table = partition != nullptr ? state.find(partition->table) : nullptr;
+    if (table == nullptr || table->hidden() || !cluster::keeps_collection_order(*table)) continue;
+    const std::string subject = "partition " + std::to_string(partition->id.value) + " of table " + table->name;
+    problems.push_back(
+        make_problem(ProblemKind::kCollectionKeptWhole, subject,
+                     subject + " exceeds --split-size, but " + cluster::describe_collection(key) + " is kept whole"));
   }
 }
 
@@ -212,6 +236,7 @@ void add_node_problems(const ClusterView& view, const NodeStorage& storage, cons
   add_impairments(view, problems);
   add_lack_of_vector_memory(view, storage, problems);
   const ClusterView::StatePtr state = view.state();
+  if (state) add_collection_problems(view, *state, problems);
   if (state && view.alone()) add_missing_leaders(view, *state, problems);
   if (state && state->bootstrapped() && !view.alone()) {
     add_member_problems(view, *state, problems);

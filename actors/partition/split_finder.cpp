@@ -4,8 +4,8 @@
 #include <array>
 
 #include "cluster/items/split_point.h"
-#include "model/table_record.h"
-#include "storage/items/shared_space.h"
+#include "cluster/metadata/whole_collections.h"
+#include "model/server_tags.h"
 
 namespace stator::actors {
 namespace {
@@ -58,40 +58,33 @@ cluster::SpreadItems quartiles_of(const ItemStore& items, const PartitionState& 
 
 }  // namespace
 
-cluster::SplitPoint find_split_point(const ItemStore& items, model::PartitionId partition) {
-  cluster::SplitPoint point{partition, {}, {}};
-  auto state = items.partition_state(partition);
-  if (!state.ok()) {
-    point.text = state.error().text();
-    return point;
-  }
+FoundSplit find_split_point(const ItemStore& items, const cluster::ClusterState* metadata, model::PartitionId partition) {
   const std::string name = "partition " + std::to_string(partition.value);
+  const cluster::Partition* record = metadata != nullptr ? metadata->partitions.get(partition) : nullptr;
+  const model::Table* table = record != nullptr ? metadata->find(record->table) : nullptr;
+  if (table == nullptr) return {{{}, {}, name + " is not in its leader's metadata"}};
+  auto state = items.partition_state(partition);
+  if (!state.ok()) return {{partition, {}, state.error().text()}};
   cluster::SpreadItems spread;
   spread.first = first_key(items, *state, state->applied.range, true);
   if (spread.first.empty()) {
-    point.at = cluster::middle_of(state->applied.range).value_or(std::string());
-    if (point.at.empty()) point.text = name + " is empty, and its range covers a single partition key";
-    return point;
+    if (const auto middle = cluster::middle_of(state->applied.range)) return {{partition, *middle, {}}};
+    return {{partition, {}, name + " is empty, and its range covers a single partition key"}};
   }
   spread.last = first_key(items, *state, state->applied.range, false);
   const cluster::SpreadItems quartiles = quartiles_of(items, *state, spread);
   spread.middle = quartiles.middle;
-  auto schema = items.get(state->space, model::RowKind::kSchema, storage::stored_key(*state, model::RowKind::kSchema, {}));
-  bool local_indexes = true;
-  if (schema.ok() && *schema) {
-    auto table = model::decode_table_record(**schema);
-    local_indexes = !table.ok() || !table->local_indexes.empty();
-  }
+  const bool within_collections = cluster::may_split_collections(*table);
   // A collection that has the whole middle half is cut, since a split beside it would leave most of the data in one piece.
-  auto at = cluster::split_point(quartiles, !local_indexes);
-  if (!at) at = cluster::split_point(spread, !local_indexes);
-  if (!at && !local_indexes && spread.first < spread.last) at = spread.last;  // the first item has most of the bytes
-  point.at = at.value_or(std::string());
-  if (point.at.empty()) {
-    point.text = name + " cannot be split: " +
-                 (local_indexes ? "all of its items have the same partition key, and the table has local indexes" : "it has one item");
-  }
-  return point;
+  auto at = cluster::split_point(quartiles, within_collections);
+  if (!at) at = cluster::split_point(spread, within_collections);
+  if (at) return {{partition, *at, {}}};
+  if (spread.first >= spread.last) return {{partition, {}, name + " cannot be split: it has one item"}};
+  if (within_collections) return {{partition, spread.last, {}}};  // the first item has most of the bytes
+  const std::string text = name + " cannot be split: all of its items have the same partition key, and the table ";
+  if (!cluster::keeps_collection_order(*table)) return {{partition, {}, text + "has local indexes"}};
+  const std::string remedy = "the tag " + std::string(model::kSplitCollectionsTag) + "=on gives that order up";
+  return {{partition, {}, text + "keeps their stream records in order; " + remedy}, spread.first};
 }
 
 }  // namespace stator::actors

@@ -16,21 +16,24 @@ class SplitWish {
     std::lock_guard lock(mutex_);
     if (bytes_max == 0 || bytes < bytes_max) {
       large_at_.clear();
+      whole_collection_.clear();
       return false;
     }
     if (!large_at_.empty() || now_micros < look_again_) return false;
     look_again_ = now_micros + kLookAgainMicros;
     return true;
   }
-  // Empty: it cannot be split.
-  void found(std::string at) {
+  // `at` is empty if it cannot be split. `whole_collection` is as in FoundSplit (split_finder.h).
+  void found(std::string at, std::string whole_collection) {
     std::lock_guard lock(mutex_);
     large_at_ = std::move(at);
+    whole_collection_ = std::move(whole_collection);
   }
-  // It has split.
+  // It has split, or what was found no longer suits its table.
   void forget() {
     std::lock_guard lock(mutex_);
     large_at_.clear();
+    whole_collection_.clear();
     look_again_ = 0;
   }
   // The first key of the new half; empty: no wish.
@@ -38,12 +41,17 @@ class SplitWish {
     std::lock_guard lock(mutex_);
     return large_at_;
   }
+  std::string whole_collection() const {
+    std::lock_guard lock(mutex_);
+    return whole_collection_;
+  }
 
  private:
   static constexpr uint64_t kLookAgainMicros = 60'000'000;
 
   mutable std::mutex mutex_;
-  std::string large_at_;  // by mutex_, as is the next
+  std::string large_at_;  // by mutex_, as are the next two
+  std::string whole_collection_;
   uint64_t look_again_ = 0;
 };
 

@@ -60,6 +60,11 @@ uint64_t LoadWatch::look_for_cuts(bool within_collections) {
   return static_cast<uint64_t>(1e6 * measured_.total() / std::clamp(items_per_second(), 1.0, kSamplesPerSecond)) | 1U;
 }
 
+std::string LoadWatch::busy_collection() const {
+  const std::vector<LoadCut> cuts = find_load_cuts(samples_, /*within_collections=*/true);
+  return cuts.empty() ? std::string() : cuts.front().at;
+}
+
 void LoadWatch::forget_cuts() {
   samples_.clear();
   load_.cuts.clear();

@@ -48,6 +48,8 @@ class LoadWatch {
   double limit_share() const;
   // No cut has been found for kSustainedWindows windows, although there were enough sampled keys.
   bool has_hot_key() const { return windows_without_cuts_ >= kSustainedWindows; }
+  // Returns a key of the collection within which a cut would divide the work, or an empty string. REQUIRES: has_hot_key().
+  std::string busy_collection() const;
   bool is_idle() const { return !load_.provisional && items_per_second() == 0; }
 
  private:

@@ -15,12 +15,7 @@ inline constexpr uint64_t kPartitionWriteUnits = 1'000;
 
 // What the table's model::kThrottlingTag says. Returns nothing if the tag is missing, or is neither "on" nor "off".
 inline std::optional<bool> throttling_tag(const model::Table& table) {
-  for (const auto& [key, value] : table.tags) {
-    if (key != model::kThrottlingTag) continue;
-    if (value == "on") return true;
-    if (value == "off") return false;
-  }
-  return std::nullopt;
+  return model::switch_tag(table.tags, model::kThrottlingTag);
 }
 
 }  // namespace stator::cluster

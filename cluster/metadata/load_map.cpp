@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster/load/work_cost.h"
+#include "cluster/metadata/whole_collections.h"
 
 namespace stator::cluster {
 namespace {
@@ -41,7 +42,8 @@ LoadMap::LoadMap(const ClusterState& state, const LoadReports& reports) {
         add_replica_load(partitions_[load.partition], *partition, load);
     }
   }
-  for (const auto& [id, one] : partitions_) {
+  for (auto& [id, one] : partitions_) {
+    for (const LoadCut& cut : one.busiest->cuts) one.cuts_allowed &= may_split_at(state, *one.partition, cut.at);
     for (const ReplicaPlace& place : one.partition->replicas) {
       const auto node = nodes_.find(place.node);
       if (place.leaving || node == nodes_.end()) continue;

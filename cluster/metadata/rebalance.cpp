@@ -17,6 +17,7 @@
 #include "cluster/metadata/repair_targets.h"
 #include "cluster/metadata/spread_plan.h"
 #include "cluster/metadata/vector_placement.h"
+#include "cluster/metadata/whole_collections.h"
 #include "raft/membership.h"
 
 namespace stator::cluster {
@@ -173,7 +174,7 @@ class Look {
     for (const auto& [id, partition] : state_.partitions) {
       const Leadership* seen = group(partition);
       if (under_way >= kSplitsMax || !seen || seen->split_at.empty() || !settled(partition)) continue;
-      if (seen->range_epoch != partition.range_epoch) continue;
+      if (seen->range_epoch != partition.range_epoch || !may_split_at(state_, partition, seen->split_at)) continue;
       add(SplitPartition{id, seen->split_at});
       ++under_way;
     }

@@ -6,6 +6,7 @@
 
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/version_gate.h"
+#include "cluster/metadata/whole_collections.h"
 
 namespace stator::cluster {
 namespace {
@@ -25,6 +26,9 @@ Changes plan_split(const ClusterState& state, const SplitPartition& command, con
   Partition partition = it->second;
   if (const model::Table* table = state.find(partition.table); table && table->journal) return nothing();
   if (command.at <= partition.range.from || !partition.range.contains(command.at)) return nothing();
+  // Leaders propose no such point, unless the table has changed since or they run an earlier release.
+  if (!may_split_at(state, partition, command.at))
+    return api::validation_error("The split would divide an item collection, and the table keeps its collections whole");
   const bool moving = std::any_of(partition.replicas.begin(), partition.replicas.end(),
                                   [](const ReplicaPlace& place) { return place.leaving; });
   if (moving) return api::service_unavailable("A replica of the partition is being moved to another node", kAskAgainMs);

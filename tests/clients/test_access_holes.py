@@ -254,6 +254,7 @@ def test_the_right_to_tag_changes_nothing_but_tags(guarded):
         tagger.tag_resource(**on, Tags=[{"Key": "stator:team", "Value": "web"}])
         assert code(tagger.tag_resource, **on, Tags=[{"Key": "stator:throttling", "Value": "on"}]) == DENIED
         assert code(tagger.untag_resource, **on, TagKeys=["stator:throttling"]) == DENIED
+        assert code(tagger.tag_resource, **on, Tags=[{"Key": "stator:split-collections", "Value": "on"}]) == DENIED
         assert code(guarded.root.tag_resource, **on, Tags=loading) == "ValidationException"
     assert code(tables.create, client=guarded.root, Tags=loading) == "ValidationException"
 

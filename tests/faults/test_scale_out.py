@@ -36,7 +36,8 @@ def partition_counts(server):
 def test_a_collection_and_an_index_with_one_value_split_under_writes(own_cluster):
     cluster = own_cluster(nodes=4, args=["--partitions-per-table", "1", "--split-load", "3"])
     client = balanced_client(cluster, itertools.count())
-    table = tables.create(client, sort_key=True, attributes=["st"], GlobalSecondaryIndexes=[BY_STATUS], StreamSpecification=STREAM)
+    streamed = {"StreamSpecification": STREAM, "Tags": [{"Key": "stator:split-collections", "Value": "on"}]}
+    table = tables.create(client, sort_key=True, attributes=["st"], GlobalSecondaryIndexes=[BY_STATUS], **streamed)
     items = [key_of(number) | {"st": {"S": "open"}, "n": {"N": "0"}} for number in range(120)]
     tables.put_many(client, table, items)
     stop = threading.Event()

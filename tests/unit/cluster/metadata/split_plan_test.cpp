@@ -6,6 +6,7 @@
 #include "cluster/metadata/metadata_plan.h"
 #include "cluster/metadata/partition_map.h"
 #include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/whole_collections.h"
 #include "cluster/log/split.h"
 #include "tests/unit/cluster/cluster_testing.h"
 
@@ -161,6 +162,81 @@ TEST_F(SplitPlan, LeadersSayWhatIsToBeSplitAndWhatHasSplit) {
   ASSERT_EQ(steps.size(), 1u);
   ASSERT_EQ(run(steps[0]), "ok");
   EXPECT_EQ(state.partitions.size(), 2u);
+}
+
+// The table has a sort key and a stream.
+class WholeCollections : public SplitPlan {
+ protected:
+  WholeCollections() {
+    table.key.sort_key = {"s", model::AttributeType::kS};
+    table.streams.emplace_back();
+    state.tables.put(table);
+  }
+  void tag(const std::string& value) {
+    table.tags = {{"stator:split-collections", value}};
+    state.tables.put(table);
+  }
+
+  model::Table table = test_table();
+  const std::string between = kHalf + std::string(model::kHashSize - 1, '\0');
+  const std::string within = between + "key";
+};
+
+TEST_F(WholeCollections, TheTagDecidesAndOtherwiseAStreamThatClientsRead) {
+  EXPECT_FALSE(may_split_collections(table));
+  tag("yes");
+  EXPECT_FALSE(may_split_collections(table));
+  table.streams.back().ended = model::Stamp{1};
+  EXPECT_TRUE(may_split_collections(table));
+  table.streams.emplace_back().own = true;
+  EXPECT_TRUE(may_split_collections(table)) << "only Kinesis reads it";
+  tag("off");
+  EXPECT_FALSE(may_split_collections(table));
+  table.streams.back().own = false;
+  tag("on");
+  EXPECT_TRUE(may_split_collections(table));
+  table.local_indexes.emplace_back();
+  EXPECT_FALSE(may_split_collections(table));
+}
+
+TEST_F(WholeCollections, TheMetadataGroupSplitsOnlyBetweenThem) {
+  EXPECT_EQ(run(SplitPartition{id(), within}),
+            "The split would divide an item collection, and the table keeps its collections whole");
+  ASSERT_EQ(run(SplitPartition{id(), between}), "ok");
+  ASSERT_EQ(run(FinishSplit{id(), 2}), "ok");
+  EXPECT_TRUE(find_split_collections(state).empty());
+}
+
+// A step that is refused again and again would keep all balancing from running.
+TEST_F(WholeCollections, ThePlannerIgnoresReportedPointsWithinThem) {
+  for (const bool for_load : {false, true}) {
+    Sight sight;
+    for (uint64_t node : {1, 2, 3}) sight.nodes[model::NodeId(node)].live = true;
+    sight.metadata_members = state.wished_metadata_members();
+    sight.groups[id()] = {id(), 1, true, {}, wished_members(partition()), true, 1, for_load ? "" : within};
+    sight.split_policy.items_per_second = for_load ? 10 : 0;
+    const ReplicaLoad load{.partition = id(), .range_epoch = 1, .sustained_items = 100, .cuts = {{within, 0.5}}};
+    sight.loads[model::NodeId(1)] = std::make_shared<LoadReport>(LoadReport{.replicas = {load}});
+    tag("");
+    EXPECT_TRUE(next_steps(state, sight).empty());
+    tag("on");
+    EXPECT_EQ(next_steps(state, sight).size(), 1u);
+  }
+}
+
+TEST_F(WholeCollections, ASplitThatBeganBeforeTheStreamFinishesAndIsNamed) {
+  model::Table without_stream = table;
+  without_stream.streams.clear();
+  state.tables.put(without_stream);
+  ASSERT_EQ(run(SplitPartition{id(), within}), "ok");
+  EXPECT_TRUE(find_split_collections(state).empty());
+  state.tables.put(table);
+  EXPECT_EQ(find_split_collections(state)[table.id], within);
+  ASSERT_EQ(run(FinishSplit{id(), 2}), "ok");
+  EXPECT_EQ(find_split_collections(state)[table.id], within);
+  EXPECT_EQ(describe_collection(within), "the item collection in Scan segment 500000 of 1000000");
+  tag("on");
+  EXPECT_TRUE(find_split_collections(state).empty());
 }
 
 }  // namespace
