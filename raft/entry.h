@@ -42,4 +42,11 @@ struct Membership {
   bool operator==(const Membership&) const = default;
 };
 
+// The term that a replica was in at some moment after a read began. It confirms the leader of that term for this read, as a
+// response to a heartbeat would (docs/internals/protocols.md, protocol 11).
+struct ReadVoucher {
+  ReplicaId replica;
+  Term term = 0;  // 0 confirms nobody
+};
+
 }  // namespace stator::raft

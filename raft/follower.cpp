@@ -117,6 +117,8 @@ void Follower::on(State& state, const Heartbeat& heartbeat) {
 
 void Follower::on(State& state, const CommitNotice& notice) {
   if (notice.commit <= state.log.last()) state.commit_to(notice.commit);
+  // Only this leader creates entries of its term, so the two logs are equal up to such an entry (Raft §5.3).
+  if (state.log.matches(notice.sent_commit, state.hard.term)) state.commit_to(notice.sent_commit);
 }
 
 // A snapshot that brings nothing new is answered as an Append would be. It must never cut the entries after
@@ -139,8 +141,12 @@ void Follower::on(State& state, SnapshotChunk& chunk) {
   if (verdict.write) state.out.snapshot_chunks.push_back({leader_, std::move(chunk)});
 }
 
-void Follower::snapshot_stored(State& state, uint64_t stream, uint64_t offset) {
-  if (auto ack = snapshot_.stored(stream, offset); ack && leader_) state.send(leader_, *ack);
+void Follower::snapshot_stored(State& state, uint64_t stream, uint64_t offset, uint64_t window_bytes) {
+  if (auto ack = snapshot_.stored(stream, offset); ack && leader_) {
+    ack->window_bytes = window_bytes;
+    state.send(leader_, *ack);
+  }
+  if (auto next = snapshot_.take_next()) state.out.snapshot_chunks.push_back({leader_, *std::move(next)});
   try_install(state);
 }
 

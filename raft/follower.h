@@ -40,7 +40,7 @@ class Follower {
   // A message of this term from its leader: Append, Heartbeat, CommitNotice or SnapshotChunk.
   void step(State& state, Message& message);
 
-  void snapshot_stored(State& state, uint64_t stream, uint64_t offset);
+  void snapshot_stored(State& state, uint64_t stream, uint64_t offset, uint64_t window_bytes);
   void snapshot_refused(State& state, uint64_t stream);
   // Installs a snapshot that is whole, once nothing is being applied.
   void try_install(State& state);

@@ -113,7 +113,18 @@ Result<Index, ProposeError> Leader::propose_membership(State& state, const Membe
   return index;
 }
 
-Result<void, ReadError> Leader::read(const State& state, uint64_t context) {
+bool Leader::is_confirmed_by(const State& state, const ReadVoucher& voucher) const {
+  if (voucher.term != state.hard.term || voucher.replica == state.config.self) return false;
+  const Membership& members = state.membership();
+  const size_t confirmations = (state.is_voter() ? 1 : 0) + (is_voter(members, voucher.replica) ? 1 : 0);
+  return confirmations >= majority(members.voters.size());
+}
+
+Result<void, ReadError> Leader::read(State& state, uint64_t context, const ReadVoucher& voucher) {
+  if (own_term_committed(state) && is_confirmed_by(state, voucher)) {
+    state.out.read_states.push_back({context, state.commit});
+    return {};
+  }
   if (reads_.size() >= state.config.pending_reads_max) return Failure(ReadError::kFull);
   wake();
   reads_.add(context);
@@ -184,7 +195,8 @@ void Leader::tick(State& state) {
         close_snapshot(state, peer, true);  // it takes none now, and keeps the log and others' snapshots waiting
         continue;
       }
-      state.out.snapshot_requests.push_back({peer.replica, transfer->stream, transfer->acknowledged});
+      transfer->resume_at_acknowledged();
+      request_piece(state, peer);
     }
   }
 }
@@ -276,12 +288,17 @@ void Leader::on(State& state, Peer& peer, const HeartbeatResponse& response) {
 void Leader::on(State& state, Peer& peer, const SnapshotAck& ack) {
   SnapshotTransfer* transfer = peer.progress.snapshot();
   if (transfer == nullptr || ack.stream != transfer->stream) return;
-  // Only what answers the piece under way: an old answer must not start a second run of pieces, nor, where
+  // Only what answers the oldest piece under way: an old answer must not start a second run of pieces, nor, where
   // the peer restarted, claim what it has lost.
   if (ack.offset != transfer->acknowledged) return;
   transfer->acknowledged = ack.next_offset;
   transfer->silent_ticks = 0;
-  state.out.snapshot_requests.push_back({peer.replica, transfer->stream, transfer->acknowledged});
+  if (ack.next_offset <= ack.offset || ack.next_offset > transfer->next) {
+    transfer->resume_at_acknowledged();
+  } else {
+    transfer->window_bytes = std::min(ack.window_bytes, transfer->window_bytes + 2 * (ack.next_offset - ack.offset));
+  }
+  request_piece(state, peer);
 }
 
 // -- commit

@@ -44,7 +44,8 @@ class Leader {
 
   model::Result<Index, ProposeError> propose(State& state, std::string_view body);
   model::Result<Index, ProposeError> propose_membership(State& state, const MembershipChange& change);
-  model::Result<void, ReadError> read(const State& state, uint64_t context);
+  model::Result<void, ReadError> read(State& state, uint64_t context, const ReadVoucher& voucher);
+  const ReadQueue& reads() const { return reads_; }
   model::Result<void, TransferError> transfer(State& state, ReplicaId to);
 
   // False: answers no LogRead of ours.
@@ -87,6 +88,7 @@ class Leader {
   void advance_commit(State& state);
   void check_quorum(State& state);
   void confirm_reads(State& state);
+  bool is_confirmed_by(const State& state, const ReadVoucher& voucher) const;
   void hand_over_if_ready(State& state);
   void resign_if_removed(State& state);
   void resign(State& state);
@@ -99,6 +101,7 @@ class Leader {
   bool send_next_append(State& state, Peer& peer);
   void send_append(State& state, Peer& peer, std::vector<Entry> entries, size_t bytes);
   void want_snapshot(State& state, Peer& peer);
+  static void request_piece(State& state, Peer& peer);
   void close_snapshot(State& state, Peer& peer, bool paused);
 
   std::vector<Peer> peers_;  // all other members, ascending

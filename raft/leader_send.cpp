@@ -10,7 +10,7 @@ namespace stator::raft {
 void Leader::flush(State& state) {
   // Reads wait for this term's own commit: before it the commit index may be behind the one of the last
   // leader (Raft §8).
-  if (own_term_committed(state) && reads_.begin(state.commit)) {
+  if (own_term_committed(state) && reads_.begin(state.commit, state.read_rounds_max)) {
     for (Peer& peer : peers_) {
       if (peer.voter) send_heartbeat(state, peer);
     }
@@ -31,13 +31,15 @@ void Leader::send_appends(State& state, Peer& peer) {
   while (send_next_append(state, peer)) {
   }
   Progress& progress = peer.progress;
-  // Under load the next Append tells of it, or the commit of what is on its way will.
-  if (state.log.last() > state.commit) return;
+  if (!progress.replicate()) return;
   const Index commit = std::min(progress.match, state.commit);
-  if (progress.replicate() && commit > progress.commit_sent) {
-    progress.commit_sent = commit;
-    state.send(peer.replica, CommitNotice{commit});
-  }
+  // While entries overlap, a follower outside the fastest majority would always learn of a commit later than its node gets the
+  // write's response, and so could serve no default reads. It is therefore told before its acknowledgement has arrived.
+  const bool overlapping = state.log.last() > state.commit;
+  const Index sent_commit = overlapping && progress.next > state.commit && own_term_committed(state) ? state.commit : 0;
+  if (std::max(commit, sent_commit) <= progress.commit_sent) return;
+  progress.commit_sent = std::max(commit, sent_commit);
+  state.send(peer.replica, CommitNotice{commit, sent_commit});
 }
 
 // Sends one Append, or asks for what it takes. False: that was all for now.
@@ -121,7 +123,16 @@ bool Leader::log_loaded(State& state, uint64_t id, std::vector<Entry>& entries) 
 void Leader::want_snapshot(State& state, Peer& peer) {
   if (!peer.progress.active) return;  // it would keep a snapshot open for nobody
   peer.progress.become_snapshot(state.next_stream++);
-  state.out.snapshot_requests.push_back({peer.replica, peer.progress.snapshot()->stream, 0});
+  request_piece(state, peer);
+}
+
+// The offset of a piece is known only once the one before it has been read, so the owner is asked for one at a time.
+void Leader::request_piece(State& state, Peer& peer) {
+  SnapshotTransfer& transfer = *peer.progress.snapshot();
+  const uint64_t unacknowledged = transfer.next - transfer.acknowledged;
+  if (transfer.requested || (unacknowledged != 0 && unacknowledged >= transfer.window_bytes)) return;
+  transfer.requested = true;
+  state.out.snapshot_requests.push_back({peer.replica, transfer.stream, transfer.next});
 }
 
 void Leader::close_snapshot(State& state, Peer& peer, bool paused) {
@@ -145,6 +156,11 @@ bool Leader::snapshot_chunk(State& state, ReplicaId to, SnapshotChunk chunk) {
   transfer->silent_ticks = 0;
   transfer->resends = std::exchange(transfer->sent, chunk.offset) == chunk.offset ? transfer->resends + 1 : 0;
   transfer->whole = chunk.done;
+  if (chunk.offset == transfer->next) {
+    transfer->next = chunk.done ? UINT64_MAX : chunk.offset + chunk.data->size();
+    transfer->requested = false;
+    request_piece(state, *peer);
+  }
   state.send(to, std::move(chunk));
   return true;
 }

@@ -45,6 +45,8 @@ struct Heartbeat {
 // of the Appends whose place it takes.
 struct CommitNotice {
   Index commit = 0;  // never above what this peer is known to have
+  // A committed entry that was sent to the peer. It counts if the peer's entry at that index has the term of this message.
+  Index sent_commit = 0;
 };
 
 struct HeartbeatResponse {
@@ -100,6 +102,8 @@ struct SnapshotAck {
   uint64_t stream = 0;
   uint64_t offset = 0;
   uint64_t next_offset = 0;
+  // Further pieces may be sent while fewer bytes than this are unacknowledged. Earlier releases send 0, and take one piece at a time.
+  uint64_t window_bytes = 0;
 };
 
 using MessageBody =

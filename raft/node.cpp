@@ -280,10 +280,12 @@ Result<Index, ProposeError> Node::propose_membership(const MembershipChange& cha
   return Failure(ProposeError::kNotLeader);
 }
 
-Result<void, ReadError> Node::read_index(uint64_t context) {
-  if (Leader* leading = core_->leader()) return leading->read(core_->state(), context);
+Result<void, ReadError> Node::read_index(uint64_t context, const ReadVoucher& voucher) {
+  if (Leader* leading = core_->leader()) return leading->read(core_->state(), context, voucher);
   return Failure(ReadError::kNotLeader);
 }
+
+void Node::set_read_rounds_max(uint32_t rounds) { core_->state().read_rounds_max = rounds; }
 
 Result<void, TransferError> Node::transfer_leadership(ReplicaId to) {
   if (Leader* leading = core_->leader()) return leading->transfer(core_->state(), to);
@@ -331,8 +333,8 @@ void Node::snapshot_failed(ReplicaId to, uint64_t stream) {
   if (Leader* leading = core_->leader()) leading->snapshot_failed(core_->state(), to, stream);
 }
 
-void Node::snapshot_stored(uint64_t stream, uint64_t offset) {
-  if (Follower* following = core_->follower()) following->snapshot_stored(core_->state(), stream, offset);
+void Node::snapshot_stored(uint64_t stream, uint64_t offset, uint64_t window_bytes) {
+  if (Follower* following = core_->follower()) following->snapshot_stored(core_->state(), stream, offset, window_bytes);
 }
 
 void Node::snapshot_refused(uint64_t stream) {
@@ -346,6 +348,11 @@ Role Node::role() const { return core_->soft().role; }
 ReplicaId Node::leader() const { return core_->soft().leader; }
 Term Node::term() const { return core_->state().hard.term; }
 Index Node::commit_index() const { return core_->state().commit; }
+Index Node::persisted_index() const { return core_->state().persist.persisted(); }
+ReadRounds Node::read_rounds() const {
+  const Leader* leading = core_->leader();
+  return leading ? ReadRounds{leading->reads().round(), leading->reads().confirmed_round()} : ReadRounds{};
+}
 Index Node::applied_index() const { return core_->state().apply.applied_index(); }
 Index Node::first_index() const { return core_->state().log.first(); }
 Index Node::last_index() const { return core_->state().log.last(); }

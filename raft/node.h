@@ -32,6 +32,7 @@
 #include "raft/membership.h"
 #include "raft/messages.h"
 #include "raft/ready.h"
+#include "raft/status.h"
 
 namespace stator::raft {
 
@@ -59,7 +60,7 @@ struct Config {
   // (docs/internals/protocols.md, protocol 15). Only where the owner tells every follower of a lost connection to its leader's
   // process, since a follower that rests waits for nothing else. 0: never.
   uint32_t rest_ticks = 0;
-  // Without an answer from the receiver for so long, the last piece of a snapshot is asked for again.
+  // Without an answer from the receiver for so long, a snapshot resumes at its first unacknowledged piece.
   uint32_t snapshot_resend_ticks = 100;
 
   // Sizes in bytes count Entry::data. Each limit admits one entry that exceeds it alone.
@@ -121,31 +122,6 @@ enum class TransferError : uint8_t {
   kNotVoter,  // `to` is no voter
 };
 
-// For metrics, the balancer and the log's retention.
-struct PeerStatus {
-  enum class State : uint8_t { kProbe = 1, kReplicate, kSnapshot };
-  ReplicaId replica;
-  bool voter = false;
-  State state = State::kProbe;
-  Index match = 0;      // known to be stored there
-  Index next = 0;       // sent up to before this
-  bool active = false;  // heard from since the last quorum check
-};
-
-struct Status {
-  SoftState soft;
-  Index first = 0;  // the first index in the log (compacted_index + 1)
-  Index last = 0;
-  Index persisted = 0;  // synced here up to this
-  Index commit = 0;     // known to be committed
-  Index applied = 0;
-  size_t cached_bytes = 0;          // of entries in memory
-  size_t uncommitted_bytes = 0;     // leader only
-  ReplicaId transferring_to;        // leader only
-  bool own_term_committed = false;  // leader only: reads and membership changes are open
-  std::vector<PeerStatus> peers;    // leader only; without self
-};
-
 class Node {
  public:
   // REQUIRES: what Config and InitialState say of their fields.
@@ -167,9 +143,11 @@ class Node {
   model::Result<Index, ProposeError> propose(std::string_view body);
   model::Result<Index, ProposeError> propose_membership(const MembershipChange& change);
   // Asks for the index at which a read that begins now is linearizable (dissertation §6.4). Answered in some
-  // later Ready by read_states or dropped_reads, with `context`. Reads that come while a round is under way
-  // share the next one.
-  model::Result<void, ReadError> read_index(uint64_t context);
+  // later Ready by read_states or dropped_reads, with `context`. It needs no round of heartbeats if
+  // `voucher` and this leader make a majority.
+  model::Result<void, ReadError> read_index(uint64_t context, const ReadVoucher& voucher = {});
+  // Reads that arrive while this many rounds are under way share the next one. The default is 1.
+  void set_read_rounds_max(uint32_t rounds);
   // Hands leadership over (dissertation §3.10): proposals are refused until `to` leads or election_ticks_max
   // have passed.
   model::Result<void, TransferError> transfer_leadership(ReplicaId to);
@@ -207,8 +185,8 @@ class Node {
   // Leader: the stream cannot go on. It is tried again with a new one after the peer's next sign of life.
   void snapshot_failed(ReplicaId to, uint64_t stream);
   // Follower: the piece at this offset of the stream is written (it need not be synced: the install syncs
-  // everything).
-  void snapshot_stored(uint64_t stream, uint64_t offset);
+  // everything). `window_bytes` is passed on in the SnapshotAck.
+  void snapshot_stored(uint64_t stream, uint64_t offset, uint64_t window_bytes = 0);
   // Follower: what was received of the stream is no good (a damaged piece, a full disk). It is given up
   // (Ready::snapshot_abandoned), and begins anew with the leader's next piece.
   void snapshot_refused(uint64_t stream);
@@ -225,6 +203,8 @@ class Node {
   ReplicaId leader() const;  // none: unknown
   Term term() const;
   Index commit_index() const;
+  Index persisted_index() const;
+  ReadRounds read_rounds() const;
   Index applied_index() const;  // a snapshot counts from the Ready that says to install it
   Index first_index() const;
   Index last_index() const;

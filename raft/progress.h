@@ -57,6 +57,17 @@ struct SnapshotTransfer {
   uint64_t sent = UINT64_MAX;  // where the last piece begins that was sent
   bool whole = false;          // and it was the last of all: the peer has a lot to do before it answers
   uint32_t resends = 0;        // of that piece
+  uint64_t next = 0;           // where the next piece begins; UINT64_MAX after the last one
+  bool requested = false;      // the owner is reading that piece
+  // It grows with acknowledgements up to what the peer allows, and closes after a timeout, so that repetitions cannot flood a
+  // slow link.
+  uint64_t window_bytes = 0;
+
+  void resume_at_acknowledged() {
+    next = acknowledged;
+    requested = false;
+    window_bytes = 0;
+  }
 };
 
 struct Progress {

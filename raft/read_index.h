@@ -3,8 +3,8 @@
 // A round is: note the commit index, send a heartbeat that carries the round's number, wait until a majority
 // of the voters has answered that number or a later one. Then no other leader can have committed anything
 // before the round began that this one's commit index lacks, and every read that ARRIVED BEFORE the round
-// began may be served at that index. A read never joins the round under way: its heartbeats may have been
-// answered before the read came. Pure; part of Leader.
+// began may be served at that index. A read never joins a round under way: its heartbeats may have been
+// answered before the read came. Rounds may overlap. Pure; part of Leader.
 #pragma once
 
 #include <cstddef>
@@ -23,38 +23,46 @@ class ReadQueue {
 
   // The number of the latest round begun; 0: none yet.
   uint64_t round() const { return round_; }
+  uint64_t confirmed_round() const { return confirmed_round_; }
   bool confirming() const { return !confirming_.empty(); }
 
-  // Begins a round for all that wait, unless none does or one is under way. True: heartbeats with round() are
+  // Begins a round for all that wait, unless none does or `rounds_max` are under way. True: heartbeats with round() are
   // to go out.
-  bool begin(Index commit) {
-    if (waiting_.empty() || confirming()) return false;
+  bool begin(Index commit, uint32_t rounds_max) {
+    if (waiting_.empty() || round_ - confirmed_round_ >= rounds_max) return false;
     ++round_;
-    index_ = commit;
-    confirming_ = std::exchange(waiting_, {});
+    for (uint64_t context : std::exchange(waiting_, {})) confirming_.push_back({round_, {context, commit}});
     return true;
   }
 
-  // A majority has confirmed `round`. The reads that this answers are added to out.
+  // A majority has confirmed `round`, and with it all earlier ones. Their reads are added to out.
   void confirm(uint64_t round, std::vector<ReadState>& out) {
-    if (!confirming() || round < round_) return;
-    for (uint64_t context : confirming_) out.push_back({context, index_});
-    confirming_.clear();
+    if (round <= confirmed_round_) return;
+    confirmed_round_ = round;
+    auto read = confirming_.begin();
+    for (; read != confirming_.end() && read->round <= round; ++read) out.push_back(read->state);
+    confirming_.erase(confirming_.begin(), read);
+    if (confirming_.empty()) confirming_.shrink_to_fit();
   }
 
   // Leadership is over.
   void drop(std::vector<uint64_t>& out) {
-    out.insert(out.end(), confirming_.begin(), confirming_.end());
+    for (const Read& read : confirming_) out.push_back(read.state.context);
     out.insert(out.end(), waiting_.begin(), waiting_.end());
     confirming_.clear();
     waiting_.clear();
   }
 
  private:
-  std::vector<uint64_t> waiting_;     // for the next round; with confirming_ at most pending_reads_max
-  std::vector<uint64_t> confirming_;  // in the round under way
-  Index index_ = 0;                   // the commit index when that began
+  struct Read {
+    uint64_t round = 0;
+    ReadState state;  // has the commit index of when that round began
+  };
+
+  std::vector<uint64_t> waiting_;  // for the next round; with confirming_ at most pending_reads_max
+  std::vector<Read> confirming_;   // in the order of their rounds
   uint64_t round_ = 0;
+  uint64_t confirmed_round_ = 0;
 };
 
 }  // namespace stator::raft

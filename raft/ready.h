@@ -50,7 +50,7 @@ struct LogRead {
 };
 
 // Leader: send a peer the piece at `offset` of the snapshot stream `stream`, through Node::snapshot_chunk().
-// A stream not seen yet: open a snapshot of the applied state. The same piece may be asked for again after a
+// A stream not seen yet: open a snapshot of the applied state. Unacknowledged pieces may be asked for again after a
 // loss. A snapshot that cannot be had: Node::snapshot_failed().
 struct SnapshotRequest {
   ReplicaId to;

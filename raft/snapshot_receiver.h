@@ -1,10 +1,11 @@
 // SnapshotReceiver: a follower's side of a snapshot that comes in pieces. One piece is being written at a
-// time; one that comes twice, too early or from an older stream is answered or ignored. Pure; part of
-// Follower.
+// time, and those that follow it wait here. One that comes twice, after a gap or from an older stream is answered or
+// ignored. Pure; part of Follower.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "raft/ready.h"
 
@@ -22,6 +23,8 @@ class SnapshotReceiver {
   // The piece at `offset` is written. The acknowledgement to send; nullopt: not waited for, or it was the
   // last one.
   std::optional<SnapshotAck> stored(uint64_t stream, uint64_t offset);
+  // Returns the waiting piece that is to be written now, if there is one.
+  std::optional<SnapshotChunk> take_next();
 
   // Set when every piece is written: ready to be installed.
   const SnapshotMeta* complete() const {
@@ -43,7 +46,10 @@ class SnapshotReceiver {
     uint64_t stored = 0;  // bytes from the start that are written
     std::optional<Writing> writing;
     bool complete = false;
+    std::vector<SnapshotChunk> waiting = {};  // contiguous, from the end of `writing` on
   };
+  void keep_if_next(const SnapshotChunk& chunk);
+
   std::optional<Transfer> transfer_;
 };
 

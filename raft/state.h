@@ -31,6 +31,7 @@ struct State {
   Index commit;
   ElectionPace pace{config.election_ticks_min};
   bool reluctant = false;  // Node::set_reluctant
+  uint32_t read_rounds_max = 1;  // Node::set_read_rounds_max
   Index floor = 0;  // all members were known to have everything up to here
   Ready out;
   uint64_t next_read_id = 1;

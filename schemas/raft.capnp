@@ -34,6 +34,7 @@ struct RaftMessage {
     snapshotChunk @15 :SnapshotChunk;
     snapshotAck @16 :SnapshotAck;
   }
+  sentCommit @17 :UInt64;         # beside commitNotice
 
   struct Append {
     prevIndex @0 :UInt64;
@@ -88,5 +89,6 @@ struct RaftMessage {
     stream @0 :UInt64;
     nextOffset @1 :UInt64;
     offset @2 :UInt64;
+    windowBytes @3 :UInt64;
   }
 }

@@ -34,6 +34,9 @@ struct Forward {
   typed @16 :Bool;
   # From log format 12 on, in an eventually consistent read: a follower may serve it if it has applied this index. 0: only the leader.
   appliedMin @17 :UInt64;
+  # In a consistent read: the sender's replica of the partition, and its term after the read began (raft::ReadVoucher).
+  voucherReplica @18 :UInt64;
+  voucherTerm @19 :UInt64;
 }
 
 struct Answered {

@@ -4,10 +4,12 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <deque>
 #include <thread>
 #include <utility>
 
 #include "cluster/metadata/vector_placement.h"
+#include "net/link/frame.h"
 #include "os/once_value.h"
 #include "storage/vectors/vector_caches.h"
 
@@ -16,7 +18,9 @@ namespace {
 
 constexpr size_t kGraphSenders = 4;
 constexpr size_t kGraphSendsWaitingMax = 64;
-constexpr size_t kGraphPieceBytes = size_t{256} * 1024;  // forwarded requests wait behind a piece
+// The link keeps the order of messages that fit into one fragment.
+constexpr size_t kGraphPieceBytes = net::kFragmentBytes / 2;
+constexpr size_t kGraphWindowBytes = size_t{1} << 20;  // forwarded requests may wait behind this much
 // Fewer vectors load in milliseconds, which is not worth a delay unless they have a graph.
 constexpr size_t kPreparedVectorsMin = 1'000;
 constexpr std::chrono::seconds kGraphCallTimeout{5};
@@ -40,28 +44,36 @@ class GraphSend {
       if (!theirs || theirs->backlog <= own->backlog) return theirs;
     }
     const std::string graphs = view_.stopping ? std::string() : caches.export_graphs(partition_, space);
-    for (size_t offset = 0; offset < graphs.size(); offset += kGraphPieceBytes) {
-      Progress sent = call({partition_, offset, graphs.size(), graphs.substr(offset, kGraphPieceBytes)});
-      if (!sent) return sent;
+    std::deque<PendingCall> window;
+    for (size_t offset = 0; offset < graphs.size() || !window.empty(); window.pop_front()) {
+      for (; offset < graphs.size() && window.size() < kGraphWindowBytes / kGraphPieceBytes; offset += kGraphPieceBytes)
+        window.push_back(call({partition_, offset, graphs.size(), graphs.substr(offset, kGraphPieceBytes)}));
+      if (Progress sent = await(window.front()); !sent) return sent;
     }
     return wait_until_loaded();
   }
 
  private:
+  using Response = model::Result<net::LinkBody, net::CallError>;
+  using PendingCall = std::shared_ptr<os::OnceValue<Response>>;
+
   Progress wait_until_loaded() const {
     while (true) {
-      Progress progress = call({partition_});
+      Progress progress = await(call({partition_}));
       if (!progress || !progress->loading) return progress;
       std::this_thread::sleep_for(kGraphPollInterval);
     }
   }
 
-  Progress call(const cluster::GraphPiece& piece) const {
-    using Response = model::Result<net::LinkBody, net::CallError>;
-    if (std::chrono::steady_clock::now() > deadline_) return model::Failure<std::string>("loading takes too long");
-    const auto pending = std::make_shared<os::OnceValue<Response>>();
+  PendingCall call(const cluster::GraphPiece& piece) const {
+    auto pending = std::make_shared<os::OnceValue<Response>>();
     view_.link.load()->call(successor_, static_cast<uint16_t>(cluster::FrameKind::kGraphs), cluster::encode_graph_piece(piece),
                             kGraphCallTimeout, [pending](Response response) { pending->set(std::move(response)); });
+    return pending;
+  }
+
+  Progress await(const PendingCall& pending) const {
+    if (std::chrono::steady_clock::now() > deadline_) return model::Failure<std::string>("loading takes too long");
     bool responded = false;
     while (!responded) {
       if (view_.stopping) return model::Failure<std::string>("this node is stopping");

@@ -47,6 +47,7 @@ api::Result<std::shared_ptr<PartitionCall>> forwarded_call(const cluster::Forwar
   call->remember = true;
   call->repeated = forward.repeated;
   call->applied_min = forward.applied_min;
+  call->voucher = forward.voucher;
   call->trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
   if (operation->kind() == api::OperationKind::kTables && forward.partition == model::PartitionId{} &&
       static_cast<const api::TableOperation&>(*operation).writes())

@@ -60,7 +60,7 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
                                                std::vector<storage::LogKeeper*>{&store->changes()}, WakeBatch::around);
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer);
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);
-  if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get());
+  if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get(), memory->shares.link / 4);
   return {};
 }
 

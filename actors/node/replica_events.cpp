@@ -145,6 +145,7 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     port->applied.store(replica.applied_index(), std::memory_order_release);
   };
   events.role_changed = [this, port](const raft::SoftState& soft) {
+    port->term = soft.term;
     const raft::Term leads_in = soft.role == raft::Role::kLeader ? soft.term : 0;
     const raft::Term led_in = port->lead_term.exchange(leads_in);
     const bool elected = leads_in != 0 && led_in == 0;
@@ -176,6 +177,7 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     reconcile(nullptr);  // what was split off meanwhile may open
   };
   events.closed = [this, port](const storage::PartitionState& state) {
+    port->term = 0;
     port->awake = false;
     if (port->dropped) partition_closed(state);
   };

@@ -43,6 +43,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   out.request_id = call.id;
   out.repeated = call.repeated;
   out.applied_min = call.applied_min;
+  out.voucher = call.voucher;
   if (call.trace && call.properties().work != model::WorkClass::kItem) reads_.sending(to, call.trace, out);
   out.body = *call.body;
   cluster::PeerFormats peer{active_format()};

@@ -41,6 +41,7 @@ struct PartitionCall {
   std::shared_ptr<os::RequestTrace> trace;  // null if the node itself asks
   size_t forwarded_bytes = 0;               // of the message that brought it from another node
   raft::Index applied_min = 0;              // as cluster::Forward::applied_min
+  raft::ReadVoucher voucher;                // as cluster::Forward::voucher
 
   const api::Operation& operation() const { return *request->operation; }
   const api::OperationProperties& properties() const { return api::properties_of(operation()); }

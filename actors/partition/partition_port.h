@@ -80,6 +80,8 @@ class PartitionPort {
   void set_space(model::SpaceId space) { space_.store(space, std::memory_order_release); }
   std::atomic<bool> serving{false};
   std::atomic<bool> serves_alone{false};
+  // Consistent reads rely on it (raft::ReadVoucher), so it is set before any vote of that term leaves. 0: not known, or closed.
+  std::atomic<raft::Term> term{0};
   std::atomic<raft::Term> lead_term{0};  // in which it leads; 0: it does not
   bool leads() const { return lead_term.load(std::memory_order_relaxed) != 0; }
   std::atomic<bool> voter{false};    // a learner, and one that is not added yet, is none

@@ -468,6 +468,7 @@ ReadCall PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<co
   if (call->operation().kind() == api::OperationKind::kStream)
     return ChangesRead::job(std::make_shared<ChangesRead>(ChangesRead{items_, streams_, std::move(call), std::move(done)}));
   os::WorkTicket ticket = call->ticket();
+  const auto voucher = synced ? raft::ReadVoucher{} : call->voucher;  // it is older than what the sync has applied
   auto job = [this, partition = port.partition(), space = port.space(), held = port.held,
               call = std::move(call), done = std::move(done), synced](const api::Error* error) mutable {
     if (error) return done(api::Failure(*error));
@@ -490,7 +491,7 @@ ReadCall PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<co
     if (page && call->trace) call->trace->enter(model::RequestPhase::kQueue, os::WorkClock::now());
     done(std::move(answer));
   };
-  return {std::move(job), std::move(ticket)};
+  return {std::move(job), std::move(ticket), voucher};
 }
 
 }  // namespace stator::actors

@@ -177,8 +177,8 @@ void ReplicaDriver::handle(ReadCall& call, uint64_t now) {
   if (failed_ || !replica_->serving()) return refuse_or_park(std::move(call));
   cluster::Token token = next_token_++;
   call.ticket.enter(model::RequestPhase::kReplication, timer_.now());
+  replica_->read(token, now, call.voucher);
   clients_.emplace(token, std::move(call));
-  replica_->read(token, now);
 }
 
 void ReplicaDriver::handle(MetadataCall& call, uint64_t now) {

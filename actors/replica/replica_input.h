@@ -50,6 +50,7 @@ using ReadJob = net::UniqueFunction<void(const api::Error*)>;
 struct ReadCall {
   ReadJob job;
   os::WorkTicket ticket = {model::WorkClass::kItem};
+  raft::ReadVoucher voucher = {};  // may spare a consistent read its round of confirmation
 };
 
 struct LoadedRow {

@@ -123,9 +123,8 @@ void ReplicaSnapshots::read_piece() {
   sending_->reading = true;
   const raft::SnapshotRequest request = sending_->request;
   const bool accepted = service_->try_submit(
-      [this, mailbox = mailbox_, service = service_, reader = sending_->reader, request] {
+      [this, mailbox = mailbox_, reader = sending_->reader, request] {
         auto piece = std::make_shared<storage::Result<storage::SnapshotPiece>>(reader->read(request.offset));
-        if (piece->ok()) service->pace((*piece)->bytes->size());
         mailbox->push(Run{[this, request, piece] { send_piece(request, std::move(*piece)); }});
       });
   if (!accepted) give_up(request, "too much waits for the disk");
@@ -169,6 +168,7 @@ void ReplicaSnapshots::store(raft::SnapshotPiece piece) {
   if (piece.chunk.offset == 0) {
     abandon();
     incoming_ = std::make_shared<Incoming>();
+    if (service_) incoming_->window_share = service_->begin_receiving();
   }
   auto chunk = std::make_shared<raft::SnapshotChunk>(std::move(piece.chunk));
   const uint64_t stream = chunk->stream;
@@ -230,7 +230,7 @@ void ReplicaSnapshots::stored(uint64_t incoming, const raft::SnapshotChunk& chun
   refusal_.clear();
   std::optional<cluster::SnapshotState> whole;
   if (written->whole) whole = std::move(written->state);
-  replica_.snapshot_stored(chunk.stream, chunk.offset, std::move(whole), wall_clock_micros());
+  replica_.snapshot_stored(chunk.stream, chunk.offset, std::move(whole), wall_clock_micros(), service_->window_bytes());
 }
 
 // --- installing

@@ -68,6 +68,7 @@ class ReplicaSnapshots {
   // Alive as long as a piece of it is being written.
   struct Incoming {
     std::unique_ptr<storage::SnapshotWriter> writer;
+    std::shared_ptr<const void> window_share;
   };
   struct Written {
     bool whole = false;

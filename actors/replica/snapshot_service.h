@@ -3,25 +3,25 @@
 // a time: two snapshots at once would both be slow, and each keeps a whole old state on disk. Any thread.
 #pragma once
 
-#include <chrono>
+#include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "actors/replica/disk_guard.h"
 #include "storage/engine/reader_pool.h"
+#include "storage/items/snapshot_stream.h"
 
 namespace stator::actors {
 
 class SnapshotService {
  public:
-  // `disk`: outlives this; null: there is always room for what comes. `bytes_per_second`: read from the disk for sending, at
-  // most; 0: as fast as the peer takes them, one piece at a time.
-  explicit SnapshotService(DiskGuard* disk = nullptr, uint64_t bytes_per_second = 0)
-      : disk_(disk), bytes_per_second_(bytes_per_second) {}
+  // `disk`: outlives this; null: there is always room for what comes.
+  explicit SnapshotService(DiskGuard* disk = nullptr, uint64_t window_bytes = storage::kSnapshotWindowBytesMax)
+      : disk_(disk), window_bytes_(std::min<uint64_t>(window_bytes, storage::kSnapshotWindowBytesMax)) {}
 
   // Runs the job on the snapshots' thread. False where too many wait, or the node stops.
   [[nodiscard]] bool try_submit(std::function<void()> job) { return thread_.try_submit(std::move(job)); }
@@ -46,17 +46,18 @@ class SnapshotService {
 
   // On the snapshots' thread: whether what comes may be written. A copy stops before clients' writes would be refused.
   bool has_room() const { return !disk_ || disk_->room_for_jobs() != 0; }
-  // On the snapshots' thread: waits until so many bytes may be sent.
-  void pace(size_t bytes) const {
-    if (bytes_per_second_ == 0) return;
-    std::this_thread::sleep_for(std::chrono::microseconds(bytes * 1'000'000 / bytes_per_second_));
-  }
+
+  // The snapshots that a node receives divide one window, so that their waiting pieces are bounded for the node. Each counts while
+  // it holds the result of begin_receiving().
+  std::shared_ptr<const void> begin_receiving() const { return receivers_; }
+  uint64_t window_bytes() const { return window_bytes_ / static_cast<uint64_t>(std::max(receivers_.use_count() - 1, 1L)); }
 
  private:
   static constexpr size_t kJobsMax = 10'000;  // a piece a replica, coming or going
 
   DiskGuard* const disk_;
-  const uint64_t bytes_per_second_;
+  const uint64_t window_bytes_;
+  const std::shared_ptr<const void> receivers_ = std::make_shared<char>();
   std::mutex mutex_;
   bool sending_ = false;                        // by mutex_
   std::vector<std::function<void()>> waiting_;  // by mutex_: at most one a replica and turn

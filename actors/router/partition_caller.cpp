@@ -20,6 +20,12 @@ void note_asked_node(CallAttempt& attempt, model::NodeId node) {
   attempt.trace_place(attempt.failures == 0 ? attempt.began : std::chrono::steady_clock::now());
 }
 
+// A voucher covers what was written before the call left this node. That suffices for clients' reads of items, whereas streams
+// and internal readers also draw conclusions from the time at the leader.
+bool may_be_vouched_for(const PartitionCall& call) {
+  return !call.properties().internal && !call.operation().of_streams() && !call.writes() && call.consistent();
+}
+
 }  // namespace
 
 // A read that two replicas may respond to. Whoever takes the attempt owns it; until then, nobody changes its call.
@@ -105,6 +111,7 @@ bool PartitionCaller::follow_split(const Routes& routes, CallAttempt& attempt) {
     const cluster::TableRoute* table = routes.map.find(call.table->name);
     if (!table || table->table->id != call.table->id) return false;
     call.partition = table->at(call.keys.front()).id;
+    call.voucher = {};
     partition = routes.map.find(call.partition);
   }
   call.range_epoch = partition->range_epoch;
@@ -261,6 +268,7 @@ void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, const C
   if (batch) together.emplace(batch->burst());
   // A voter might lead, and acknowledge newer writes, before the response arrives.
   const PartitionPort* port = routes->port(call->partition);
+  if (port && may_be_vouched_for(*call)) call->voucher = {port->replica(), port->term};
   const bool confirms = !known->covers_own_writes && (port == nullptr || !port->voter) && suits_followers(*call);
   if (!suits_followers(*call) || call->properties().work == model::WorkClass::kBackground) {
     return peers_->forward(to, *call, [this, attempt, known, confirms](cluster::ForwardAnswer answer) {

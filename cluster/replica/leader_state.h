@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "cluster/replica/pipeline_depth.h"
 #include "cluster/replica/replica_waiting.h"
 
 namespace stator::cluster {
@@ -23,6 +24,9 @@ struct LeaderState {
   std::vector<waiting::Proposed> body = {};
   std::optional<model::Stamp> body_stamp = {};
   bool body_stamp_fixed = false;  // a step of a transaction has used it
+
+  PipelineDepth entries_in_flight = {};
+  PipelineDepth read_rounds = {};
 
   size_t parked = 0;                            // commands that the state machine holds
   std::map<uint64_t, Command> looked_for = {};  // by load: commands that wait to learn whether they are retries

@@ -225,12 +225,12 @@ void Replica::row_load_failed(const std::string& key, uint64_t load, const api::
   for (Command& command : commands) answer(command.token, api::Failure(error));
 }
 
-void Replica::read(Token token, uint64_t now_micros) {
+void Replica::read(Token token, uint64_t now_micros, const raft::ReadVoucher& voucher) {
   now_micros_ = now_micros;
   if (failure_ || !serving_ || !in_own_term()) return answer(token, api::Failure(not_leading()));
   if (waiting() >= config_.waiting_max) return answer(token, api::Failure(busy()));
   uint64_t context = next_context_++;
-  if (!node_.read_index(context).ok()) return answer(token, api::Failure(busy()));
+  if (!node_.read_index(context, voucher).ok()) return answer(token, api::Failure(busy()));
   confirming_.emplace(context, Confirming{token, std::nullopt, 0, lead_->term});
 }
 

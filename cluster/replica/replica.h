@@ -66,7 +66,7 @@ class Replica {
   // A client's write, or an operation that may turn out to be one. Answered by an output `answers` with its token.
   void submit(Command command, uint64_t now_micros);
   // A strong read: an output `reads` or `answers` (an error) with the token.
-  void read(Token token, uint64_t now_micros);
+  void read(Token token, uint64_t now_micros, const raft::ReadVoucher& voucher = {});
   // `collection_bytes`: where the load asked for the size of an item collection.
   void row_loaded(const std::string& key, uint64_t load, api::StoredItemPtr row, uint64_t now_micros,
                   uint64_t collection_bytes = 0);
@@ -91,7 +91,8 @@ class Replica {
                       bool done, std::shared_ptr<const std::string> data, uint64_t now_micros);
   void snapshot_failed(model::ReplicaId to, uint64_t stream, uint64_t now_micros);
   // Follower: a piece is written; `whole`, with the last one, is what the snapshot comes to.
-  void snapshot_stored(uint64_t stream, uint64_t offset, std::optional<SnapshotState> whole, uint64_t now_micros);
+  void snapshot_stored(uint64_t stream, uint64_t offset, std::optional<SnapshotState> whole, uint64_t now_micros,
+                       uint64_t window_bytes = 0);
   // Follower: a piece was damaged or could not be written.
   void snapshot_refused(uint64_t stream, uint64_t now_micros);
   raft::Index last_request_block() const { return memory_.last_block(); }  // with which the newest came into items/
@@ -169,6 +170,7 @@ class Replica {
   void taken(const Command& command, api::Result<api::Answer> result);
   void answer_when_applied(raft::Index index, Token token, api::Result<api::Answer> result);
   bool may_propose() const;
+  void time_round_trips();
   void flush();
   void propose(LogKind kind, std::string_view body, model::Stamp stamp);
   void drop_told_commits();

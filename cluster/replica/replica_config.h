@@ -23,9 +23,9 @@ struct ReplicaConfig {
   HistoryLimits history;  // of requests that are remembered on the disk
   // Clients that wait for a row, a commit or a confirmation; more are refused.
   size_t waiting_max = 65'536;
-  // Entries proposed and not committed yet: beyond, what is evaluated waits for room and shares an entry, as far as
-  // one body goes.
-  raft::Index entries_in_flight_max = 1;
+  // This many entries may always be uncommitted, and more if the followers are distant (pipeline_depth.h). Beyond that, evaluated
+  // writes wait and share an entry, as far as one body goes.
+  raft::Index entries_in_flight_min = 1;
   // The log is cut only where that frees so many entries: each cut is a synced write.
   raft::Index log_cut_entries_min = 1024;
   // A stored log above this is cut beyond the members that lack half of it: they get a snapshot.

@@ -67,6 +67,7 @@ ReplicaOutputs Replica::take_outputs(uint64_t now_micros) {
   const raft::Index last = node_.last_index();
   if (may_propose()) flush();
   if (node_.last_index() != last) drain();
+  if (lead_) time_round_trips();
   drop_told_commits();
   ReplicaOutputs out = std::move(out_);
   out_ = {};
@@ -87,7 +88,7 @@ void Replica::drop_told_commits() {
   std::erase_if(out_.messages, [&](const raft::Message& message) {
     const auto* notice = std::get_if<raft::CommitNotice>(&message.body);
     const auto append = notice ? told.find(message.to) : told.end();
-    return append != told.end() && notice->commit <= append->second;
+    return append != told.end() && std::max(notice->commit, notice->sent_commit) <= append->second;
   });
 }
 
@@ -99,7 +100,17 @@ void Replica::drop_told_commits() {
 bool Replica::may_propose() const {
   if (!lead_) return false;
   if (lead_->body_stamp && lead_->body_stamp->micros + kBodyAgeMaxMicros < now_micros_) return true;
-  return node_.last_index() - node_.commit_index() < config_.entries_in_flight_max;
+  const raft::Index in_flight = node_.last_index() - node_.commit_index();
+  if (in_flight < config_.entries_in_flight_min) return true;
+  // Entries that are proposed during a sync would share the next one anyway.
+  return in_flight < lead_->entries_in_flight.get() && node_.persisted_index() == node_.last_index();
+}
+
+void Replica::time_round_trips() {
+  lead_->entries_in_flight.observe(node_.last_index(), node_.commit_index(), now_micros_);
+  const raft::ReadRounds rounds = node_.read_rounds();
+  lead_->read_rounds.observe(rounds.begun, rounds.confirmed, now_micros_);
+  node_.set_read_rounds_max(lead_->read_rounds.get());
 }
 
 void Replica::drain() {

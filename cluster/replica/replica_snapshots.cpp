@@ -94,12 +94,12 @@ std::vector<model::RowKind> Replica::snapshot_kinds() const {
 }
 
 void Replica::snapshot_stored(uint64_t stream, uint64_t offset, std::optional<SnapshotState> whole,
-                              uint64_t now_micros) {
+                              uint64_t now_micros, uint64_t window_bytes) {
   now_micros_ = now_micros;
   if (failure_) return;
   if (!snapshots_.receives(stream)) return;  // one that was given up meanwhile
   if (whole && !snapshots_.complete(std::move(*whole), *machine_)) return node_.snapshot_refused(stream);
-  node_.snapshot_stored(stream, offset);
+  node_.snapshot_stored(stream, offset, window_bytes);
 }
 
 void Replica::snapshot_refused(uint64_t stream, uint64_t now_micros) {

@@ -57,7 +57,10 @@ void write(Wire::Builder out, const raft::HeartbeatResponse& response) {
   body.setResting(response.resting);
 }
 
-void write(Wire::Builder out, const raft::CommitNotice& notice) { out.setCommitNotice(notice.commit); }
+void write(Wire::Builder out, const raft::CommitNotice& notice) {
+  out.setCommitNotice(notice.commit);
+  out.setSentCommit(notice.sent_commit);
+}
 
 void write(Wire::Builder out, const raft::PreVoteRequest& request) {
   auto body = out.initPreVoteRequest();
@@ -101,6 +104,7 @@ void write(Wire::Builder out, const raft::SnapshotAck& ack) {
   body.setStream(ack.stream);
   body.setOffset(ack.offset);
   body.setNextOffset(ack.next_offset);
+  body.setWindowBytes(ack.window_bytes);
 }
 
 // --- reading: nullopt for what is no message ---
@@ -157,7 +161,7 @@ std::optional<raft::MessageBody> read_body(Wire::Reader in) {
       return raft::HeartbeatResponse{body.getReadRound(), body.getResting()};
     }
     case Wire::COMMIT_NOTICE:
-      return raft::CommitNotice{in.getCommitNotice()};
+      return raft::CommitNotice{in.getCommitNotice(), in.getSentCommit()};
     case Wire::PRE_VOTE_REQUEST: {
       auto body = in.getPreVoteRequest();
       return raft::PreVoteRequest{body.getLastIndex(), body.getLastTerm()};
@@ -176,7 +180,7 @@ std::optional<raft::MessageBody> read_body(Wire::Reader in) {
       return read(in.getSnapshotChunk());
     case Wire::SNAPSHOT_ACK: {
       auto body = in.getSnapshotAck();
-      return raft::SnapshotAck{body.getStream(), body.getOffset(), body.getNextOffset()};
+      return raft::SnapshotAck{body.getStream(), body.getOffset(), body.getNextOffset(), body.getWindowBytes()};
     }
   }
   return std::nullopt;

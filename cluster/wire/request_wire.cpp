@@ -232,6 +232,8 @@ std::string encode_forward(const Forward& forward) {
   out.setStep(forward.step);
   out.setTyped(forward.typed);
   out.setAppliedMin(forward.applied_min);
+  out.setVoucherReplica(forward.voucher.replica.value);
+  out.setVoucherTerm(forward.voucher.term);
   out.setReadId(forward.read_id);
   if (!forward.abandoned_reads.empty())
     out.setAbandonedReads(kj::arrayPtr(forward.abandoned_reads.data(), forward.abandoned_reads.size()));
@@ -264,6 +266,7 @@ model::Result<Forward, WireError> decode_forward(std::string_view body) {
     forward.step = in.getStep();
     forward.typed = in.getTyped();
     forward.applied_min = in.getAppliedMin();
+    forward.voucher = {model::ReplicaId(in.getVoucherReplica()), in.getVoucherTerm()};
     forward.read_id = in.getReadId();
     for (uint64_t id : in.getAbandonedReads()) forward.abandoned_reads.push_back(id);
     auto part = in.getPart();

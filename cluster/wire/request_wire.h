@@ -66,6 +66,7 @@ struct Forward {
   std::vector<uint64_t> abandoned_reads = {};
   bool typed = false;  // `body` is a message of the operation's schema, and the response may be one too
   raft::Index applied_min = 0;  // a follower that has applied this may serve the read; 0: only the leader may
+  raft::ReadVoucher voucher = {};  // of the sender's replica, for a consistent read
 };
 
 struct Report {

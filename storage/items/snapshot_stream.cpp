@@ -141,7 +141,7 @@ SnapshotReader::SnapshotReader(const ItemStore& items, Snapshot snapshot, Partit
 void SnapshotReader::add_request_blocks() { request_blocks_ = true; }
 
 Result<SnapshotPiece> SnapshotReader::read(uint64_t offset) {
-  if (last_.bytes && offset == last_offset_) return last_;
+  if (const auto known = recent_.find(offset); known != recent_.end()) return known->second;
   if (offset == 0) rewind();
   if (offset != offset_) {
     return Failure(Error{ErrorCode::kNotFound,
@@ -160,7 +160,7 @@ void SnapshotReader::rewind() {
   entries_.clear();
   next_entry_ = 0;
   next_change_ = 0;
-  last_ = {};
+  recent_.clear();
 }
 
 Result<bool> SnapshotReader::find_row() {
@@ -262,10 +262,10 @@ Result<SnapshotPiece> SnapshotReader::make_piece() {
   put<uint64_t>(piece, 8, rows_before);
   put<uint64_t>(piece, 16, offset_);
   put<uint64_t>(piece, kChecksumAt, checksum_of(piece));
-  last_offset_ = offset_;
+  const uint64_t offset = offset_;
   offset_ += piece.size();
-  last_ = {!more, std::make_shared<const std::string>(std::move(piece))};
-  return last_;
+  while (!recent_.empty() && recent_.begin()->first + kSnapshotWindowBytesMax <= offset) recent_.erase(recent_.begin());
+  return recent_[offset] = {!more, std::make_shared<const std::string>(std::move(piece))};
 }
 
 // --- writing

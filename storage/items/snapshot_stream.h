@@ -1,6 +1,6 @@
 // A partition's state as a stream of pieces: what a leader sends to a member whose log entries are cut, and
 // what that one writes into a fresh space. The reader holds one moment of the store open and walks it once,
-// so that a snapshot of any size takes the memory of a piece; the writer shows nothing of it until its space
+// so that a snapshot of any size takes the memory of a window; the writer shows nothing of it until its space
 // is named by an applied state.
 //
 //   piece:  format u8 = 1 | flags u8 (1: the first, 2: the last) | 0 u16 | rows u32 | rows of the pieces
@@ -19,6 +19,7 @@
 // request_rows).
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -34,6 +35,8 @@ namespace stator::storage {
 // A piece ends with the row that crosses this: a row has a few hundred KB at most.
 inline constexpr size_t kSnapshotPieceBytes = 256 * 1024;
 inline constexpr size_t kSnapshotPieceHeader = 32;
+// No receiver allows more than this to be unacknowledged. It carries 200 MB/s over a round trip of 20 ms.
+inline constexpr size_t kSnapshotWindowBytesMax = 4 * 1024 * 1024;
 
 struct SnapshotPiece {
   bool last = false;
@@ -56,8 +59,8 @@ class SnapshotReader {
   void add_rows(std::vector<RowChange> rows) { extra_ = std::move(rows); }
   // Blocks of answered requests go too: the receiver knows such rows. Before the first read().
   void add_request_blocks();
-  // The piece that begins at `offset`: where the last one ended, that last one again, or 0 for all of it
-  // again. kNotFound for any other.
+  // The piece that begins at `offset`: where the newest one ended, one within a window before that one, or 0 for all
+  // of it again. kNotFound for any other.
   Result<SnapshotPiece> read(uint64_t offset);
 
  private:
@@ -87,9 +90,7 @@ class SnapshotReader {
   std::vector<ChangeLog::EntryBytes> entries_;  // read, from ...
   size_t next_entry_ = 0;                       // ... this one on not sent yet
   raft::Index next_change_ = 0;                 // what is read then
-  // The last one made.
-  uint64_t last_offset_ = 0;
-  SnapshotPiece last_;
+  std::map<uint64_t, SnapshotPiece> recent_;    // by offset: the pieces that may have to be sent again
 };
 
 // The receiver's side. Any thread, one at a time; must not outlive its store. Destroyed before release(), it

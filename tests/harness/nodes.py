@@ -33,6 +33,11 @@ class Place:
     environment: dict = dataclasses.field(default_factory=dict)
     args: list = dataclasses.field(default_factory=list)
     zone: str = ""  # by default, each node has its own
+    link_host: str = ""  # by default, `host`
+
+    @property
+    def link_address(self):
+        return f"{self.link_host or self.host}:{self.link_port}"
 
 
 class Nodes(NodeLogs):
@@ -59,7 +64,7 @@ class Nodes(NodeLogs):
         """Starts all, makes one cluster of them, and returns once it is whole."""
         for number in self.numbers:
             self.launch(number)
-        peers = ",".join(f"{place.host}:{place.link_port}" for place in self.places)
+        peers = ",".join(place.link_address for place in self.places)
         done = subprocess.run(
             [*self.places[0].before, self.binary, "cluster", "init", "--peers", peers, *self.init_args],
             capture_output=True, text=True, timeout=DEADLINE_S,
@@ -69,11 +74,11 @@ class Nodes(NodeLogs):
 
     def command(self, number):
         place = self._place(number)
-        others = ",".join(f"{one.host}:{one.link_port}" for one in self.places if one is not place)
+        others = ",".join(one.link_address for one in self.places if one is not place)
         return [
             *place.before, self.binary, "serve", "--host", place.host, "--port", str(place.port),
             "--admin-port", str(place.admin_port), "--data-dir", str(place.folder), "--node-id", str(number),
-            "--cluster-addr", f"{place.host}:{place.link_port}", "--join", others, "--zone", place.zone or f"z{number}",
+            "--cluster-addr", place.link_address, "--join", others, "--zone", place.zone or f"z{number}",
             "--partitions-per-table", str(self.partitions_per_table), *place.args,
         ]
 

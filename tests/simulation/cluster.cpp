@@ -242,10 +242,12 @@ void Cluster::work() {
     }
     if (chance(400)) {
       replica->input([&](raft::Node& node) {
+        node.set_read_rounds_max(1 + next_read_ % 4);
         checker_.read_asked(next_read_);
         if (!node.read_index(next_read_++).ok()) checker_.read_dropped(next_read_ - 1);
       });
     }
+    read_through(*replicas_[next_read_ % replicas_.size()], *replica);
     if (chance(faults_.change)) replica->input([&](raft::Node& node) { change_membership(node); });
     if (chance(faults_.transfer)) {
       replica->input([&](raft::Node& node) {
@@ -253,6 +255,19 @@ void Cluster::work() {
       });
     }
   }
+}
+
+// A client asks the node of `front`, which forwards the read with a voucher. It may be under way for several terms.
+void Cluster::read_through(Replica& front, Replica& target) {
+  const uint64_t read = next_read_++;
+  if (!front.alive()) return;
+  checker_.read_asked(read);
+  const raft::ReadVoucher voucher{front.id(), front.node().term()};
+  timeline_.after(read % 7 == 0 ? read % 500 : 0, [this, &target, read, voucher] {
+    bool taken = false;
+    target.input([&](raft::Node& node) { taken = node.read_index(read, voucher).ok(); });
+    if (!taken) checker_.read_dropped(read);
+  });
 }
 
 void Cluster::change_membership(raft::Node& node) {

@@ -49,6 +49,7 @@ class Cluster {
   void turn();
   void crash(Replica& victim);
   void work();
+  void read_through(Replica& front, Replica& target);
   void block();
   void reconnect();
   void quarrel(Replica& leading);

@@ -272,7 +272,7 @@ void Replica::store_piece(const raft::SnapshotPiece& piece) {
   STATOR_ASSERT(piece.chunk.offset == received_.size(), "pieces come in order");
   received_ += *piece.chunk.data;
   later(random_delay(speed_.apply_max), [this, stream = piece.chunk.stream, offset = piece.chunk.offset] {
-    input([&](raft::Node& node) { node.snapshot_stored(stream, offset); });
+    input([&](raft::Node& node) { node.snapshot_stored(stream, offset, config_.self.value % 3 * 100); });
   });
 }
 

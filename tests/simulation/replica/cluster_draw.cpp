@@ -81,7 +81,7 @@ cluster::ReplicaConfig Cluster::draw_config() {
   if (world_.chance(250)) config.unapplied_bytes_max = random_.between(300, 3'000);
   if (world_.chance(250)) config.waiting_max = random_.between(1, 6);
   config.log_cut_entries_min = random_.between(1, 40);
-  config.entries_in_flight_max = random_.between(1, 5);
+  config.entries_in_flight_min = random_.between(1, 5);
   if (world_.chance(600)) config.raft.rest_ticks = random_.between(1, 30);
   config.raft.snapshot_resend_ticks = random_.between(3, 30);
   if (faults_.absence != 0 || world_.chance(300)) config.log_bytes_max = random_.between(0, 5'000);
@@ -92,15 +92,15 @@ cluster::ReplicaConfig Cluster::draw_config() {
   if (focus_ == Focus::kLeadersLinger) {
     config.raft.election_ticks_max = random_.between(40, 80);
     config.raft.inflight_messages_max = 8;
-    config.entries_in_flight_max = 5;
+    config.entries_in_flight_min = 5;
   }
   if (focus_ == Focus::kLeadersStop) {  // entries that wait in the log until there is room to send them
     config.raft.inflight_messages_max = 1;
-    config.entries_in_flight_max = 5;
+    config.entries_in_flight_min = 5;
   }
   if (focus_ == Focus::kCommitsStall) {
     config.raft.heartbeat_ticks = 1;
-    config.entries_in_flight_max = 1;
+    config.entries_in_flight_min = 1;
   }
   config.formats_max = std::max(cluster::kLogFormatVersion, cluster::kRequestBlockFormatVersion);
   if (world_.chance(600)) {  // retries are found on the disk

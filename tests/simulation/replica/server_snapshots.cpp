@@ -51,7 +51,7 @@ void Server::store_piece(const raft::SnapshotChunk& chunk) {
       }
       whole = cluster::snapshot_state(*decoded, replica_->snapshot_kinds());
     }
-    replica_->snapshot_stored(chunk.stream, chunk.offset, std::move(whole), wall_clock());
+    replica_->snapshot_stored(chunk.stream, chunk.offset, std::move(whole), wall_clock(), chunk.stream % 3 * 1000);
     after_input();
   });
 }

@@ -73,6 +73,51 @@ TEST(ReadIndex, AReadJoinsTheNextRound) {
   EXPECT_EQ(lone.pump().read_states.size(), 1u);
 }
 
+TEST(ReadIndex, RoundsOverlapUpToTheLimit) {
+  Lone lone = leader();
+  lone->set_read_rounds_max(3);
+  for (uint64_t read = 1; read <= 4; ++read) {
+    ASSERT_TRUE(lone->read_index(read).ok());
+    EXPECT_EQ(round_of(lone.pump()), read <= 3 ? read : 0);
+  }
+  lone.step(2, 1, HeartbeatResponse{2});
+  const Output out = lone.pump();
+  ASSERT_EQ(out.read_states.size(), 2u) << "the response to the first round was lost";
+  EXPECT_EQ(out.read_states[1].context, 2u);
+  EXPECT_EQ(round_of(out), 4u);
+}
+
+bool confirms(Lone& lone, uint64_t replica, Term term) {
+  EXPECT_TRUE(lone->read_index(1, {id(replica), term}).ok());
+  return !lone.pump().read_states.empty();
+}
+
+TEST(ReadIndex, AVoucherOfAnotherVoterInThisTermReplacesTheRound) {
+  Lone lone = leader();
+  EXPECT_TRUE(confirms(lone, 3, 1));
+  EXPECT_EQ(lone->read_rounds().begun, 0u);
+  EXPECT_FALSE(confirms(lone, 3, 2));
+  EXPECT_FALSE(confirms(lone, 1, 1)) << "the leader itself";
+  EXPECT_FALSE(confirms(lone, 4, 1)) << "a learner";
+  EXPECT_FALSE(confirms(lone, 9, 1)) << "a stranger";
+}
+
+TEST(ReadIndex, AVoucherDoesNotCountBeforeTheTermsOwnCommit) {
+  Lone lone(1, voters({1, 2, 3}));
+  lone.lead({2});
+  EXPECT_FALSE(confirms(lone, 2, 1));
+}
+
+TEST(ReadIndex, AVoucherNeedsAMajorityOfTheNewestMembers) {
+  using Kind = MembershipChange::Kind;
+  for (const MembershipChange change : {MembershipChange{Kind::kPromote, id(4)}, {Kind::kRemove, id(1)}, {Kind::kRemove, id(2)}}) {
+    Lone lone = leader();
+    lone.acknowledge(4, 1);
+    ASSERT_TRUE(lone->propose_membership(change).ok());
+    EXPECT_FALSE(confirms(lone, 2, 1)) << change.replica.value;
+  }
+}
+
 TEST(ReadIndex, TheIndexIsTheCommitWhenTheRoundBegan) {
   Lone lone = leader();
   ASSERT_TRUE(lone->propose("x").ok());

@@ -45,7 +45,9 @@ struct BodyText {
   std::string operator()(const HeartbeatResponse& m) const {
     return "HeartbeatResponse round " + text(m.read_round);
   }
-  std::string operator()(const CommitNotice& m) const { return "CommitNotice " + text(m.commit); }
+  std::string operator()(const CommitNotice& m) const {
+    return "CommitNotice " + text(m.commit) + (m.sent_commit > m.commit ? " sent " + text(m.sent_commit) : "");
+  }
   std::string operator()(const PreVoteRequest& m) const {
     return "PreVoteRequest last " + place(m.last_index, m.last_term);
   }

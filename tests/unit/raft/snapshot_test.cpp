@@ -187,6 +187,20 @@ TEST(Snapshot, ARefusedOneBeginsAnew) {
   EXPECT_EQ(lone.pump().snapshot_chunks.size(), 1u);
 }
 
+TEST(Snapshot, PiecesWaitForTheOneThatIsBeingWritten) {
+  Lone lone = follower({1}, 2);
+  for (const uint64_t offset : {0, 4, 4, 12, 8}) lone.step(2, 2, SnapshotChunk{meta(10, 2), 1, offset, false, bytes("abcd")});
+  Output out = lone.pump();
+  for (const uint64_t offset : {0, 4, 8}) {
+    ASSERT_EQ(out.snapshot_chunks.size(), 1u);
+    EXPECT_EQ(out.snapshot_chunks[0].chunk.offset, offset);
+    lone->snapshot_stored(1, offset, 100);
+    out = lone.pump();
+    EXPECT_EQ(out.to<SnapshotAck>(2)->window_bytes, 100u);
+  }
+  EXPECT_TRUE(out.snapshot_chunks.empty()) << "the piece after a gap was dropped";
+}
+
 TEST(Snapshot, PiecesComeOnceAndInOrder) {
   SnapshotReceiver receiver;
   const SnapshotMeta about = meta(10, 2);
@@ -242,6 +256,32 @@ TEST(Snapshot, S7_APeerBehindTheLogGetsOnePieceAfterPiece) {
   EXPECT_EQ(out.snapshot_closes[0].stream, request.stream);
   EXPECT_EQ(lone->status().peers[1].state, PeerStatus::State::kReplicate);
   EXPECT_FALSE(lone->snapshot_chunk(id(3), request.stream, meta(11, 2), 0, false, bytes("late")));
+}
+
+TEST(Snapshot, TheWindowGrowsAsFarAsThePeerAllowsAndClosesAfterATimeout) {
+  using Offsets = std::vector<uint64_t>;
+  Lone lone = cut_leader();
+  const auto sent_after = [&](MessageBody body) {
+    lone.step(3, 2, std::move(body));
+    Offsets sent;
+    for (Output out = lone.pump(); !out.snapshot_requests.empty(); out = lone.pump()) {
+      sent.push_back(out.snapshot_requests[0].offset);
+      lone->snapshot_chunk(id(3), 1, meta(11, 2), sent.back(), false, bytes("x"));
+    }
+    return sent;
+  };
+  EXPECT_EQ(sent_after(AppendResponse{true, 10, 0, 0}), (Offsets{0}));
+  EXPECT_EQ(sent_after(SnapshotAck{1, 0, 1}), (Offsets{1})) << "as to an earlier release";
+  EXPECT_EQ(sent_after(SnapshotAck{1, 1, 2, 4}), (Offsets{2, 3}));
+  EXPECT_EQ(sent_after(SnapshotAck{1, 2, 3, 4}), (Offsets{4, 5, 6}));
+  EXPECT_EQ(sent_after(SnapshotAck{1, 3, 4, 4}), (Offsets{7}));
+  Offsets repeated;
+  for (int tick = 0; tick < 1000 && repeated.empty(); ++tick) {
+    lone.ticks(1);
+    repeated = sent_after(HeartbeatResponse{});
+  }
+  EXPECT_EQ(repeated, (Offsets{4}));
+  EXPECT_EQ(sent_after(SnapshotAck{1, 4, 7}), (Offsets{7})) << "only acknowledgements were lost";
 }
 
 TEST(Snapshot, ALostPieceIsAskedForAgain) {

@@ -70,6 +70,29 @@ TEST_F(ReplicaGroupTest, AnAppendCarriesTheCommitAndNoNoticeGoesBesideIt) {
   EXPECT_EQ(appends, 1u);
 }
 
+TEST_F(ReplicaGroupTest, WithDistantFollowersEntriesAndReadsOverlapButSyncsDoNot) {
+  for (int i = 0; i < 5; ++i) {
+    group[1].read();
+    propose(put("a", std::to_string(i)));
+    group[1].now += 20'000;
+    group.settle();
+  }
+  const raft::Node& node = group[1].replica->node();
+  for (const char* key : {"b", "c", "d"}) {
+    group[1].read();
+    propose(put(key, "1"));
+  }
+  EXPECT_EQ(node.last_index() - node.commit_index(), 3u);
+  EXPECT_EQ(node.read_rounds().begun - node.read_rounds().confirmed, 3u);
+  for (const char* key : {"e", "f", "g"}) {
+    group[1].submit("PutItem", put(key, "1"));
+    group[1].take();
+    group[1].load_one();
+  }
+  group[1].settle();
+  EXPECT_EQ(node.last_index() - node.commit_index(), 5u) << "f and g arrived during the sync of e";
+}
+
 TEST_F(ReplicaGroupTest, AStrongReadNeedsAMajority) {
   group.cut_off = {1};
   Token read = group[1].read();

@@ -62,7 +62,7 @@ TEST_F(ReplicaLimitsTest, TooManyThatWaitAreRefused) {
 
 TEST_F(ReplicaLimitsTest, TooManyBytesUnappliedAreRefused) {
   c.config.unapplied_bytes_max = 2000;
-  c.config.entries_in_flight_max = 100;
+  c.config.entries_in_flight_min = 100;
   c.lead();
   std::vector<Token> tokens;
   int refused = 0;
@@ -83,7 +83,7 @@ TEST_F(ReplicaLimitsTest, TooManyBytesUnappliedAreRefused) {
 
 TEST_F(ReplicaLimitsTest, CommandsThatWaitedForARowAreRefusedWhereItCameTooLate) {
   c.config.unapplied_bytes_max = 1000;
-  c.config.entries_in_flight_max = 100;
+  c.config.entries_in_flight_min = 100;
   c.lead();
   Token parked = c.submit("PutItem", put("slow", "1"));
   c.take();
@@ -104,7 +104,7 @@ TEST_F(ReplicaLimitsTest, CommandsThatWaitedForARowAreRefusedWhereItCameTooLate)
 // The regression: a retry heard that nothing was done.
 TEST_F(ReplicaLimitsTest, WhatWasDoneAlreadyIsNotRefusedHoweverMuchThereIsToDo) {
   c.config.unapplied_bytes_max = 1000;
-  c.config.entries_in_flight_max = 100;
+  c.config.entries_in_flight_min = 100;
   c.lead();
   Token done = c.submit("UpdateItem", add_one("a"), request_id(1));
   c.settle();

@@ -31,7 +31,7 @@ TEST_F(ReplicaTest, AWriteIsAnsweredOnceItIsInItems) {
 }
 
 TEST_F(ReplicaTest, WritesOfOneKeyPipelineAndShareAnEntry) {
-  c.config.entries_in_flight_max = 10;
+  c.config.entries_in_flight_min = 10;
   c.lead();
   raft::Index before = c.log.size();
   std::vector<Token> tokens;
@@ -89,7 +89,7 @@ TEST_F(ReplicaTest, AWriteThatJoinsAWaitingEntryIsNotDatedBeforeItsArrival) {
 }
 
 TEST_F(ReplicaTest, SyncsAndAppliesMayComeLateAndTogether) {
-  c.config.entries_in_flight_max = 10;
+  c.config.entries_in_flight_min = 10;
   c.lead();
   std::vector<Token> tokens;
   for (int i = 0; i < 4; ++i) {

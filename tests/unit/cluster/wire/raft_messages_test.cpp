@@ -31,14 +31,14 @@ std::vector<raft::MessageBody> bodies() {
           raft::AppendResponse{true, 11, 12, 13},
           raft::Heartbeat{21, 22, true, 20},
           raft::HeartbeatResponse{23, true},
-          raft::CommitNotice{24},
+          raft::CommitNotice{24, 41},
           raft::PreVoteRequest{25, 26},
           raft::PreVoteResponse{true},
           raft::VoteRequest{27, 28, true},
           raft::VoteResponse{true},
           raft::TimeoutNow{},
           chunk,
-          raft::SnapshotAck{31, 32, 33}};
+          raft::SnapshotAck{31, 32, 33, 42}};
 }
 
 std::vector<GroupMessage> bundle() {
@@ -79,6 +79,7 @@ struct ExpectEqual {
     EXPECT_EQ(std::tie(a.read_round, a.resting), std::tie(b.read_round, b.resting));
   }
   void operator()(const raft::CommitNotice& a, const raft::CommitNotice& b) const {
+    EXPECT_EQ(a.sent_commit, b.sent_commit);
     EXPECT_EQ(a.commit, b.commit);
   }
   void operator()(const raft::PreVoteRequest& a, const raft::PreVoteRequest& b) const {
@@ -101,6 +102,7 @@ struct ExpectEqual {
     EXPECT_EQ(*a.data, *b.data);
   }
   void operator()(const raft::SnapshotAck& a, const raft::SnapshotAck& b) const {
+    EXPECT_EQ(a.window_bytes, b.window_bytes);
     EXPECT_EQ(std::tie(a.stream, a.offset, a.next_offset), std::tie(b.stream, b.offset, b.next_offset));
   }
   template <class A, class B>
