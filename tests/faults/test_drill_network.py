@@ -6,6 +6,7 @@ Short in CI; tests/run --long has 50 of each.
 
 import pytest
 
+from harness import distant_zones, networks
 from harness.drill import Drill
 from harness.nodes import Place
 from harness.request_timeout import short_request_timeout  # noqa: F401
@@ -54,3 +55,20 @@ def test_a_lossy_network(nodes, network, checker, long_run, progress):
         drill.around("a tenth of the packets lost", lambda: network.lose(10), 120.0 if long_run else 5.0)
         network.heal()
         nodes.wait_until_whole()
+
+
+@pytest.mark.timeout(1800)
+def test_distant_zones(own_nodes, tmp_path, checker, long_run, progress):
+    """Many entries and rounds of confirmation are in flight when the leader stops, and followers vouch for their reads."""
+    if why_not := networks.why_not():
+        pytest.skip(why_not)
+    with distant_zones.distant_zones(round_trip_ms=20):
+        nodes = own_nodes(distant_zones.places(tmp_path))
+        drill = Drill(nodes, checker, "distance", progress)
+        with drill.running():
+            for _ in range(20 if long_run else 1):
+                for fault, repair in (nodes.pause, nodes.resume), (nodes.kill, nodes.restart):
+                    leader = drill.settled_leader()
+                    drill.around(fault.__name__, lambda: fault(leader), 1.0)
+                    repair(leader)
+                    nodes.wait_until_whole()
