@@ -24,7 +24,7 @@ std::string partition_count_text(const std::string& table, size_t partitions) {
 }
 
 // A stream or a tag may have changed since the split point was searched for.
-void forget_outdated_wish(const cluster::ClusterState& state, PartitionPort& port) {
+void forget_outdated_split_point(const cluster::ClusterState& state, PartitionPort& port) {
   const cluster::Partition* partition = state.partitions.get(port.partition());
   if (partition == nullptr) return;
   const std::string whole = port.split_wish.whole_collection();
@@ -38,7 +38,7 @@ void SplitCoordinator::check_partitions(const JobStep& step) const {
   const std::vector<std::shared_ptr<PartitionPort>> led = view_.led.serving();
   const ClusterView::StatePtr state = view_.state();
   for (const auto& port : led) {
-    if (state) forget_outdated_wish(*state, *port);
+    if (state) forget_outdated_split_point(*state, *port);
     uint64_t bytes_max = view_.split_policy.bytes;
     if (state && cluster::outgrows_vector_memory(*state, port->partition(), port->items, view_.vector_memory_bytes))
       bytes_max = std::min<uint64_t>(bytes_max, 1);  // it is too large already, unless splits by size are off
