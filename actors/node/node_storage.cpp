@@ -58,7 +58,8 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer, WakeBatch::around);
   applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,
                                                std::vector<storage::LogKeeper*>{&store->changes()}, WakeBatch::around);
-  readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer);
+  readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer,
+                                                  storage::DiskWaitLimits{.memory = memory->requests});
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);
   if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get(), memory->shares.link / 4);
   return {};

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/partition/partition_reads.h"
 #include "actors/partition/result_charges.h"
 #include "actors/replica/replica_room.h"
 #include "actors/runtime/clock.h"
@@ -12,19 +13,13 @@
 #include "api/internal/index_writes.h"
 #include "api/internal/journal_operations.h"
 #include "api/internal/load_rows.h"
-#include "api/operations/items/batch_get_item.h"
 #include "cluster/transactions/transaction_rows.h"
 #include "consumers/idle_round.h"
 #include "model/assert.h"
-#include "model/limits.h"
-#include "model/size.h"
-#include "net/gateway/answer_cost.h"
 
 namespace stator::actors {
 namespace {
 
-// Memory of the items that a batch has read: those of the smallest values take a hundred times what they count.
-constexpr uint64_t kBatchHeldMax = 64 * 1024 * 1024;
 constexpr size_t kWaitingSearchesPerThread = 512;
 
 // By this node's clock (api/internal/index_writes.h).
@@ -34,92 +29,12 @@ bool has_stale_entries(const PartitionCall& call, model::Stamp read) {
 
 api::Failure entries_came_late() { return api::service_unavailable("The index entries arrived too late", 0); }
 
-api::Result<api::ItemAnswer> read_item(const api::Request& request, std::string_view key, const model::Table& table,
-                                       const StoreView& view) {
-  const auto& operation = static_cast<const api::ItemOperation&>(*request.operation);
-  api::Evaluation evaluation =
-      operation.evaluate_routed(table, view, request, key, model::Stamp{wall_clock_micros()});
-  if (auto* error = std::get_if<api::Error>(&evaluation)) return api::Failure(std::move(*error));
-  STATOR_ASSERT(std::holds_alternative<api::Answer>(evaluation), "a read has no effects");
-  return std::get<api::ItemAnswer>(std::get<api::Answer>(std::move(evaluation)));
-}
-
 // Of a read of a strongly consistent table. Streams and backups are regional.
 bool must_see_other_regions(const PartitionCall& read) {
   // An earlier part of the request has waited for them (RoutedPage::read_part).
   if (const auto* page = std::get_if<cluster::PagePart>(&read.part); page && !page->consistent) return false;
   if (read.task() == api::PartitionTask::kSyncedRead) return true;
   return read.operation().kind() != api::OperationKind::kStream && read.consistent() && !read.properties().internal;
-}
-
-// Takes what the read costs of its table's throughput, where that is limited.
-template <class Answer, class Evaluate>
-api::Result<Answer> within_limits(Throttle& throttle, const std::optional<Throttle::Read>& charged, bool begins,
-                                  Evaluate evaluate) {
-  if (charged && begins) {
-    if (auto refused = throttle.refuse(*charged)) return api::Failure(std::move(*refused));
-  }
-  api::Result<Answer> answer = evaluate();
-  if (charged && answer.ok()) throttle.take(*charged, answer->capacity.read_units);
-  return answer;
-}
-
-api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, Throttle& throttle,
-                              const std::optional<Throttle::Read>& charged, const NodeMemory& memory) {
-  // Reads that were admitted together may find the memory taken by the first ones.
-  if (call.forwarded_bytes != 0 && memory.requests->is_full() && !is_result_required(call)) return no_request_memory();
-  const auto item = [&](const api::Request& request, std::string_view key) {
-    return within_limits<api::ItemAnswer>(throttle, charged, true,
-                                          [&] { return held_item(memory, call, read_item(request, key, *call.table, view)); });
-  };
-  switch (call.operation().kind()) {
-    case api::OperationKind::kItem: {
-      auto answer = item(*call.request, call.keys.at(0));
-      if (!answer.ok()) return api::Failure(std::move(answer.error()));
-      return api::Answer(std::move(*answer));
-    }
-    case api::OperationKind::kPage: {
-      const auto& page = std::get<cluster::PagePart>(call.part);
-      // A page that was begun goes on: where each part asked, one over several partitions could never be whole.
-      const bool begins = page.before.scanned_count == 0;
-      auto answer = within_limits<api::PageAnswer>(throttle, charged, begins, [&] {
-        return static_cast<const api::PageOperation&>(call.operation())
-            .evaluate(*call.table, view, *call.request, page.range, page.before);
-      });
-      if (!answer.ok()) return api::Failure(std::move(answer.error()));
-      return held_page(memory, call, std::move(*answer));
-    }
-    case api::OperationKind::kBatch: {
-      api::BatchAnswer parts;
-      uint64_t bytes = 0, held = 0;
-      for (size_t i = 0; i < call.batch().parts.size(); ++i) {
-        // What is read beyond would be thrown away, and may not fit a message, or the memory.
-        if (bytes > model::kBatchGetResponseMax || held > kBatchHeldMax) {
-          parts.parts.emplace_back(api::response_is_full());
-          continue;
-        }
-        auto answer = item(*call.batch_part(i), call.keys.at(i));
-        if (answer.ok()) {
-          if (answer->item) bytes += model::size_bytes(*answer->item);
-          held += net::answer_cost(*answer);
-          parts.parts.emplace_back(std::move(*answer));
-        } else if (answer.error().code == api::ErrorCode::kServiceUnavailable) {
-          parts.parts.resize(call.batch().parts.size(), answer.error());
-          break;
-        } else {
-          parts.parts.emplace_back(std::move(answer.error()));
-        }
-      }
-      return api::Answer(std::move(parts));
-    }
-    case api::OperationKind::kStream:  // read_changes()
-    case api::OperationKind::kTables:
-    case api::OperationKind::kStatic:
-    case api::OperationKind::kStatement:
-      break;
-  }
-  STATOR_ASSERT(false, "a partition holds items");
-  return api::internal_error("Internal server error");
 }
 
 // A search consumes no read units, so it is not throttled.
@@ -241,7 +156,7 @@ PartitionServer::PartitionServer(storage::ItemStore& items, DiskGuard& disk, Thr
       insights_(insights),
       streams_(streams),
       vectors_(searches.vectors),
-      searchers_(searches.threads, kWaitingSearchesPerThread * searches.threads, streams.readers->shed()) {}
+      searchers_("search", searches.threads, kWaitingSearchesPerThread * searches.threads, *streams.readers) {}
 
 void PartitionServer::stop_searches() {
   stopping_ = true;
@@ -463,35 +378,69 @@ void PartitionServer::read_here(PartitionPort& port, const std::shared_ptr<const
   port.read_here(read_job(port, call, std::move(done)), batch);
 }
 
+// A get is first tried in memory, because it shares its thread with other requests. If it needs the disk, it starts again there.
+struct PartitionServer::ItemsRead {
+  PartitionServer& server;
+  model::PartitionId partition;
+  model::SpaceId space;
+  std::shared_ptr<HeldRange> held;
+  std::shared_ptr<const PartitionCall> call;
+  net::Done done;
+  bool synced = false;
+  bool needs_disk = false;
+
+  void operator()(const api::Error* error) {
+    if (error) return done(api::Failure(*error));
+    // Asked now, when all is applied that a consistent read is to see.
+    if (!held->holds(*call)) return done(api::not_leading("The item belongs to another partition since a split"));
+    if (held->strong.load(std::memory_order_acquire) && !synced && must_see_other_regions(*call)) [[unlikely]]
+      return done(api::consistency_is_changing());
+    auto answer = evaluate();
+    if (!answer) {
+      needs_disk = true;
+      storage::ReaderPool& pool = server.streams_.readers->for_disk();
+      os::WorkTicket ticket = call->ticket();
+      return submit_read(pool, {std::move(*this), std::move(ticket)});
+    }
+    // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
+    if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());
+    // A page may go on to wait at its next partition.
+    if (is_page() && call->trace) call->trace->enter(model::RequestPhase::kQueue, os::WorkClock::now());
+    done(std::move(*answer));
+  }
+
+  bool is_page() const { return call->operation().kind() == api::OperationKind::kPage; }
+
+  // Returns nothing if the item is not in memory.
+  std::optional<api::Result<api::Answer>> evaluate() const {
+    const bool searches = call->is_search();
+    StoreView view = is_page() && !searches ? StoreView::as_of_now(server.items_, partition, space)
+                                            : StoreView(server.items_, partition, space, server.vectors_);
+    if (!needs_disk && call->operation().kind() == api::OperationKind::kItem) {
+      view.stay_in_memory();
+    } else {
+      view.yield_to(*server.streams_.readers, call->table->id, kept_by_read(*call));
+    }
+    if (searches) return search_partition(*call, view, *held, server.stopping_);
+    const std::optional<Throttle::Read> charged = server.throttle_.charged_read(*call);
+    auto response = read_partition(*call, view, server.throttle_, charged, *server.memory_);
+    if (view.take_miss()) return std::nullopt;
+    // Without a snapshot, the rows of the other half may have gone during a long wait.
+    if (!is_page() && (needs_disk || call->keys.size() > 1) && !held->holds(*call))
+      return api::Result<api::Answer>(api::not_leading("The partition has split during the read"));
+    if (response.ok() && !call->properties().internal) held->load.count_read(*call, *response, charged && charged->limited);
+    return response;
+  }
+};
+
 ReadCall PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<const PartitionCall> call,
                                    net::Done done, bool synced) {
   if (call->operation().kind() == api::OperationKind::kStream)
     return ChangesRead::job(std::make_shared<ChangesRead>(ChangesRead{items_, streams_, std::move(call), std::move(done)}));
   os::WorkTicket ticket = call->ticket();
   const auto voucher = synced ? raft::ReadVoucher{} : call->voucher;  // it is older than what the sync has applied
-  auto job = [this, partition = port.partition(), space = port.space(), held = port.held,
-              call = std::move(call), done = std::move(done), synced](const api::Error* error) mutable {
-    if (error) return done(api::Failure(*error));
-    // Asked now, when all is applied that a consistent read is to see.
-    if (!held->holds(*call)) return done(api::not_leading("The item belongs to another partition since a split"));
-    if (held->strong.load(std::memory_order_acquire) && !synced && must_see_other_regions(*call)) [[unlikely]]
-      return done(api::consistency_is_changing());
-    const bool page = call->operation().kind() == api::OperationKind::kPage;
-    auto answer = [&] {
-      if (call->is_search()) return search_partition(*call, StoreView(items_, partition, space, vectors_), *held, stopping_);
-      const std::optional<Throttle::Read> charged = throttle_.charged_read(*call);
-      const StoreView view = page ? StoreView::as_of_now(items_, partition, space) : StoreView(items_, partition, space);
-      auto response = read(*call, view, throttle_, charged, *memory_);
-      if (response.ok() && !call->properties().internal) held->load.count_read(*call, *response, charged && charged->limited);
-      return response;
-    }();
-    // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
-    if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());
-    // A page may go on to wait at its next partition.
-    if (page && call->trace) call->trace->enter(model::RequestPhase::kQueue, os::WorkClock::now());
-    done(std::move(answer));
-  };
-  return {std::move(job), std::move(ticket), voucher};
+  return {ItemsRead{*this, port.partition(), port.space(), port.held, std::move(call), std::move(done), synced},
+          std::move(ticket), voucher};
 }
 
 }  // namespace stator::actors

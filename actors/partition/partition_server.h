@@ -48,6 +48,8 @@ class PartitionServer {
     const auto charged = throttle_.charged_read(read);
     return charged && charged->limited;
   }
+  // Whether the partition counts the read's capacity, for throttling or for auto scaling.
+  bool is_charged(const PartitionCall& read) const { return throttle_.charged_read(read).has_value(); }
 
   // As the leader. `done` hears kNotLeading where this replica does not lead, or is not here: nothing was done then. Not
   // for group 0. Keep `call` until `done` was called. `batch`: partition_port.h.
@@ -58,6 +60,8 @@ class PartitionServer {
                  RequestBatch* batch = nullptr);
 
  private:
+  struct ItemsRead;
+
   // For splits by load, and for Contributor Insights, which wrap `done`.
   void count_keys(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done& done) const;
   void serve_items(const Routes& routes, PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done&& done,

@@ -6,10 +6,15 @@
 #include "model/collection_size.h"
 #include "model/index.h"
 #include "model/item_record.h"
+#include "storage/engine/side_by_side.h"
+#include "storage/files/read_scope.h"
 #include "storage/vectors/vector_caches.h"
 
 namespace stator::actors {
 namespace {
+
+// An item of the smallest values grows by this factor when it is decoded.
+constexpr uint64_t kDecodedBytesPerByteMax = 32;
 
 // Storage has told of what it found itself.
 api::Failure unreadable(const storage::ItemStore& items, std::string_view why) {
@@ -74,10 +79,48 @@ api::Result<api::StoredItemPtr> StoreView::get_for_write(std::string_view key, b
   return get(model::RowKind::kTombstone, key, true);
 }
 
+void StoreView::yield_to(storage::ReaderPool& readers, model::TableId table, Keeps keeps) {
+  readers_ = &readers;
+  table_ = table;
+  if (keeps != Keeps::kNothing) held_per_byte_ = keeps == Keeps::kDecodedRows ? kDecodedBytesPerByteMax : 1;
+}
+
+void StoreView::expect(std::vector<RowName> rows) const {
+  if (readers_ != nullptr) expected_ = std::move(rows);
+}
+
+storage::Result<std::optional<std::string>> StoreView::fetch(RowName row) const {
+  if (memory_only_ || expected_.size() > 1) {
+    const storage::ReadScope scope(storage::OnCacheMiss::kFail);
+    auto value = items_.get(space_, row.kind, row.key, &snapshot_);
+    missed_ |= memory_only_ && storage::ReadScope::has_missed();
+    if (memory_only_ || !storage::ReadScope::has_missed()) return value;
+  }
+  prefetch_from(row);
+  const storage::ReadScope scope(readers_ ? storage::OnCacheMiss::kYield : storage::OnCacheMiss::kBlock, held_bytes_);
+  return items_.get(space_, row.kind, row.key, &snapshot_);
+}
+
+// This only fills the caches, so it takes little memory, and errors are left to the gets that follow.
+void StoreView::prefetch_from(RowName row) const {
+  const auto first = std::ranges::find(expected_, row);
+  const std::span<const RowName> rows(first, expected_.end());
+  if (rows.size() < 2) return;
+  const auto read = [this, rows, caller = storage::DiskWaiter::current()](size_t i) -> uint64_t {
+    const storage::ReadScope scope(storage::OnCacheMiss::kYield, storage::DiskWaiter::current() == caller ? held_bytes_ : 0);
+    const auto value = items_.get(space_, rows[i].kind, rows[i].key, &snapshot_);
+    return value.ok() && *value ? (*value)->size() : 0;
+  };
+  const size_t done = storage::read_side_by_side(readers_->for_disk(), {rows.size(), read, table_.value, held_bytes_});
+  expected_.erase(expected_.begin(), first + static_cast<ptrdiff_t>(done));
+}
+
 api::Result<std::optional<std::string>> StoreView::row(model::RowKind kind, std::string_view key) const {
-  auto value = items_.get(space_, kind, key, &snapshot_);
+  auto value = fetch({kind, key});
+  if (missed_) return api::internal_error("Not in memory");
   if (!value.ok()) return unreadable(items_, value.error().text());
   if (!items_.is_live(partition_, space_)) return replaced();
+  if (*value) held_bytes_ += held_per_byte_ * (*value)->size();
   return std::move(*value);
 }
 
@@ -92,9 +135,8 @@ api::Result<api::StoredItemPtr> StoreView::raw_row(model::RowKind kind, std::str
 
 api::Result<api::StoredItemPtr> StoreView::get(model::RowKind kind, std::string_view key, bool tombstones,
                                                std::optional<std::span<const std::string>> names) const {
-  auto value = items_.get(space_, kind, key, &snapshot_);
-  if (!value.ok()) return unreadable(items_, value.error().text());
-  if (!items_.is_live(partition_, space_)) return replaced();
+  auto value = row(kind, key);
+  if (!value.ok()) return api::Failure(std::move(value.error()));
   if (!*value) return api::StoredItemPtr();
   auto item = decode(kind, key, **value, tombstones, names);
   if (!item.ok()) return unreadable(items_, item.error());
@@ -113,6 +155,7 @@ api::Result<void> StoreView::scan(model::RowKind kind, const model::KeyRange& ra
                                   const Visitor& visit) const {
   storage::ScanOptions options;
   options.forward = forward;
+  storage::ReadScope scope(readers_ ? storage::OnCacheMiss::kYield : storage::OnCacheMiss::kBlock, held_bytes_);
   auto rows = items_.scan(space_, kind, range, options, &snapshot_);
   if (!items_.is_live(partition_, space_)) return replaced();
   for (; rows.valid(); rows.next()) {
@@ -120,10 +163,27 @@ api::Result<void> StoreView::scan(model::RowKind kind, const model::KeyRange& ra
     const auto record = model::check_item_record(key, rows.value());
     if (!record.ok()) return unreadable(items_, record.error());
     if (record->item && !visit(key, {*record->item, record->header.item_bytes})) break;
+    held_bytes_ += held_per_byte_ * rows.value().size();
+    scope.set_held_bytes(held_bytes_);
   }
   // Also where more is there: a damaged block before it was passed over in silence.
   if (auto status = rows.status(); !status.ok()) return unreadable(items_, status.error().text());
   return {};
+}
+
+// Returns false if the visitor wants no more.
+api::Result<bool> StoreView::visit_candidates(const storage::VectorCandidates& candidates, const Visitor& visit,
+                                              size_t& outdated) const {
+  for (const auto& [key, version] : candidates.rows) {
+    auto value = row(model::RowKind::kItem, key);
+    if (!value.ok()) return api::Failure(std::move(value.error()));
+    const auto record = *value ? model::check_item_record(key, **value) : model::CheckedRecord();
+    if (!record.ok()) return unreadable(items_, record.error());
+    if (record->item && !visit(key, {*record->item, record->header.item_bytes})) return false;
+    const model::ItemVersion now{record->header.version_index, record->header.version_ordinal};
+    if (version && (!record->item || *version != now)) ++outdated;
+  }
+  return true;
 }
 
 // The cache only proposes keys. What is visited is always the row, so a deleted or replaced vector cannot be returned. For each
@@ -143,16 +203,17 @@ api::Result<void> StoreView::scan_nearest(const model::KeyRange& range, const mo
     if (candidates.uncached && (!uncached || candidates.uncached->from < uncached->from)) uncached = candidates.uncached;
     if (candidates.method == storage::VectorSearchMethod::kDisk && !candidates.uncached) break;
     size_t outdated = 0;
-    for (const auto& [key, version] : candidates.rows) {
-      read.insert(key);
-      auto value = row(model::RowKind::kItem, key);
-      if (!value.ok()) return api::Failure(std::move(value.error()));
-      const auto record = *value ? model::check_item_record(key, **value) : model::CheckedRecord();
-      if (!record.ok()) return unreadable(items_, record.error());
-      if (record->item && !visit(key, {*record->item, record->header.item_bytes})) return {};
-      const model::ItemVersion now{record->header.version_index, record->header.version_ordinal};
-      if (version && (!record->item || *version != now)) ++outdated;
+    std::vector<RowName> rows;
+    rows.reserve(candidates.rows.size());
+    for (const auto& candidate : candidates.rows) {
+      read.insert(candidate.key);
+      rows.push_back({model::RowKind::kItem, candidate.key});
     }
+    expect(std::move(rows));
+    auto goes_on = visit_candidates(candidates, visit, outdated);
+    expect({});
+    if (!goes_on.ok()) return api::Failure(std::move(goes_on.error()));
+    if (!*goes_on) return {};
     if (outdated == 0 && uncached) return scan_unread(*uncached);
     if (outdated == 0) return items_.is_live(partition_, space_) ? api::Result<void>() : replaced();
     missing = std::min(missing, outdated);

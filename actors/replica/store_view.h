@@ -3,13 +3,18 @@
 // sends the router to them; and whoever looks after the store is told. Reads block: reader threads only.
 #pragma once
 
+#include <utility>
+#include <vector>
+
 #include "api/view.h"
 #include "model/ids.h"
 #include "model/index_counts.h"
 #include "storage/items/item_store.h"
 
 namespace stator::storage {
+class ReaderPool;
 class VectorCaches;
+struct VectorCandidates;
 }
 
 namespace stator::actors {
@@ -28,6 +33,24 @@ class StoreView final : public api::ItemView {
     view.snapshot_ = items.snapshot();
     return view;
   }
+
+  // From now on, the get of a row that is not in memory fails. take_miss() tells whether one has since its last call.
+  void stay_in_memory() { memory_only_ = true; }
+  bool take_miss() { return std::exchange(missed_, false); }
+
+  // What a job keeps of the rows that it reads, as far as no budget counts it yet.
+  enum class Keeps : uint8_t { kNothing, kPackedRows, kDecodedRows };
+  // From now on, other jobs run while this one waits for the disk. REQUIRES: it holds no lock while it reads.
+  void yield_to(storage::ReaderPool& readers, model::TableId table, Keeps keeps = Keeps::kNothing);
+
+  struct RowName {
+    model::RowKind kind;
+    std::string_view key;
+    bool operator==(const RowName&) const = default;
+  };
+  // Announces the next gets, in order. Once one of them needs the disk, the rest are read side by side. It has no effect without
+  // yield_to(). The keys stay valid until the last get.
+  void expect(std::vector<RowName> rows) const;
 
   api::Result<api::StoredItemPtr> get(std::string_view key) const override;
   api::Result<api::StoredItemPtr> get_attributes(std::string_view key, std::span<const std::string> names) const override;
@@ -50,12 +73,22 @@ class StoreView final : public api::ItemView {
   api::Result<api::StoredItemPtr> get(model::RowKind kind, std::string_view key, bool tombstones,
                                       std::optional<std::span<const std::string>> names = {}) const;
   api::Result<void> scan(model::RowKind kind, const model::KeyRange& range, bool forward, const Visitor& visit) const;
+  storage::Result<std::optional<std::string>> fetch(RowName row) const;
+  void prefetch_from(RowName row) const;
+  api::Result<bool> visit_candidates(const storage::VectorCandidates& candidates, const Visitor& visit, size_t& outdated) const;
 
   const storage::ItemStore& items_;
   const model::PartitionId partition_;
   const model::SpaceId space_;
   storage::VectorCaches* const vectors_;  // null: searches read all rows
   storage::Snapshot snapshot_;  // null: each call reads what there is
+  bool memory_only_ = false;
+  storage::ReaderPool* readers_ = nullptr;
+  model::TableId table_;
+  uint64_t held_per_byte_ = 0;
+  mutable bool missed_ = false;
+  mutable uint64_t held_bytes_ = 0;
+  mutable std::vector<RowName> expected_;
 };
 
 // Counts the entries of local indexes in `range`, a partition's, as of now. kCorruption where a row is damaged.

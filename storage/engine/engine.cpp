@@ -10,6 +10,7 @@
 #include "model/text.h"
 #include "storage/engine/counting_comparator.h"
 #include "storage/engine/lost_rows.h"
+#include "storage/files/read_scope.h"
 #include "storage/files/slice.h"
 #include "storage/files/status.h"
 
@@ -112,6 +113,7 @@ Result<std::optional<std::string>> Engine::get(std::string_view key,
                                                const leveldb::Snapshot* snapshot) const {
   if (salvages()) {
     // Get() relies on the order of tables, which a rebuilt MANIFEST does not have.
+    const ReadScope scope(OnCacheMiss::kBlock);
     const auto rows = iterate(snapshot);
     rows->Seek(slice(key));
     if (!rows->status().ok()) return Failure(read_error(rows->status()));
@@ -119,6 +121,7 @@ Result<std::optional<std::string>> Engine::get(std::string_view key,
   }
   std::string value;
   const leveldb::Status status = db_->Get(read_options(options_, snapshot, true), slice(key), &value);
+  if (ReadScope::has_missed()) return Failure(Error{ErrorCode::kIo, "Not in memory", {}});
   if (auto error = lost(key, key)) return Failure(std::move(*error));
   if (status.IsNotFound()) return std::optional<std::string>();
   if (!status.ok()) return Failure(read_error(status));

@@ -1,25 +1,113 @@
 // The reader pool's queue and threads (reader_pool.h).
 #include "storage/engine/reader_pool.h"
 
+#include <algorithm>
+#include <system_error>
+#include <utility>
+
 #include "model/assert.h"
+#include "storage/files/read_scope.h"
 #include "storage/files/thread_name.h"
 
 namespace stator::storage {
+namespace {
 
-ReaderPool::ReaderPool(size_t threads, size_t jobs_max, StorageObserver& observer)
-    : threads_max_(threads), observer_(observer), jobs_(threads, jobs_max) {
-  STATOR_ASSERT(threads >= 1 && jobs_max >= 1, "a pool without threads or room serves nobody");
-  for (size_t i = 0; i < threads; ++i) start_thread("reader");
+// Usual reads are not counted. If they lost their concurrency when requests fill the memory, the backlog would only grow.
+constexpr uint64_t kUncountedWaitBytes = uint64_t{32} * 1024;
+
+}  // namespace
+
+class ReaderPool::Worker final : public DiskWaiter {
+ public:
+  explicit Worker(ReaderPool& pool) : pool_(pool), charge_(pool.limits_.memory) {}
+
+  bool belongs_to(const ReaderPool& pool) const { return &pool == &pool_; }
+
+  // These require the pool's mutex.
+  void begin_job(model::WorkClass work) {
+    long_jobs_ = work == model::WorkClass::kItem ? 0 : 1;
+    time_without_slot_ = {};
+    --pool_.idle_;
+    ++pool_.running_;
+    pool_.long_running_ += long_jobs_;
+    pool_.fill_slots();
+  }
+  // Returns for how long the job had lent its slot.
+  FairQueue::Duration end_job() {
+    ++pool_.idle_;
+    --pool_.running_;
+    pool_.long_running_ -= long_jobs_;
+    if (pool_.resuming_ != 0) pool_.slot_freed_.notify_one();
+    return time_without_slot_;
+  }
+
+  void begin_wait(uint64_t held_bytes, bool required) override {
+    STATOR_ASSERT(!has_yielded_, "waits are not nested");
+    wait_began_ = os::WorkClock::now();
+    const os::MemoryBudget* memory = held_bytes > kUncountedWaitBytes ? charge_.budget().get() : nullptr;
+    const std::lock_guard lock(pool_.mutex_);
+    const bool fits = memory == nullptr || memory->has_room(held_bytes + memory->bytes_max() / 2);
+    has_yielded_ = required || (fits && pool_.yielded_ < pool_.limits_.waits_max);
+    if (!has_yielded_) return;
+    if (memory != nullptr) charge_.grow(held_bytes);
+    pool_.last_yield_ = wait_began_;
+    ++pool_.yielded_;
+    --pool_.running_;
+    pool_.long_running_ -= long_jobs_;
+    pool_.fill_slots();
+  }
+
+  void end_wait() override {
+    if (!std::exchange(has_yielded_, false)) return;
+    std::unique_lock lock(pool_.mutex_);
+    ++pool_.resuming_;
+    pool_.long_running_ += long_jobs_;
+    pool_.wake_reserve();
+    pool_.slot_freed_.wait(lock, [this] { return pool_.running_ < pool_.slots_; });
+    --pool_.resuming_;
+    --pool_.yielded_;
+    ++pool_.running_;
+    lock.unlock();
+    charge_.release();
+    time_without_slot_ += os::WorkClock::now() - wait_began_;
+  }
+
+ private:
+  ReaderPool& pool_;
+  os::MemoryCharge charge_;
+  size_t long_jobs_ = 0;  // what the job adds to long_running_
+  bool has_yielded_ = false;
+  os::WorkClock::time_point wait_began_;
+  FairQueue::Duration time_without_slot_{};
+};
+
+ReaderPool::ReaderPool(size_t slots, size_t jobs_max, StorageObserver& observer, DiskWaitLimits limits)
+    : slots_(slots), limits_(std::move(limits)), observer_(observer), jobs_(slots, jobs_max) {
+  STATOR_ASSERT(slots >= 1 && jobs_max >= 1, "a pool without threads or room serves nobody");
+  for_disk_ = std::make_unique<ReaderPool>("disk-reader", slots, jobs_max, *this);
+  const std::lock_guard lock(mutex_);
+  for (size_t i = 0; i < slots; ++i) start_thread(/*permanent=*/true);
 }
 
-ReaderPool::ReaderPool(size_t threads, size_t jobs_max, ShedCounts& shed)
-    : threads_max_(threads), shed_(shed), observer_(no_observer()), jobs_(threads, jobs_max) {}
+ReaderPool::ReaderPool(const char* thread_name, size_t slots, size_t jobs_max, ReaderPool& parent)
+    : thread_name_(thread_name),
+      slots_(slots),
+      limits_(parent.limits_),
+      shed_(parent.shed_),
+      observer_(no_observer()),
+      jobs_(slots, jobs_max) {}
 
-void ReaderPool::start_thread(const char* name) {
-  threads_.emplace_back([this, name] {
-    name_this_thread(name);
-    run();
-  });
+bool ReaderPool::start_thread(bool permanent) {
+  try {
+    threads_.emplace_back([this, permanent] {
+      name_this_thread(thread_name_);
+      run(permanent);
+    });
+  } catch (const std::system_error&) {
+    return false;  // the system allows no more, so the existing threads do the work
+  }
+  ++idle_;
+  return true;
 }
 
 ReaderPool::~ReaderPool() { stop(); }
@@ -28,11 +116,9 @@ bool ReaderPool::try_submit(std::function<void()> job, os::WorkTicket ticket) {
   const auto now = os::WorkClock::now();
   {
     std::lock_guard lock(mutex_);
-    if (stopping_) return false;
+    if (stopping_ || (threads_.empty() && !start_thread(/*permanent=*/false))) return false;
     if (jobs_.push(job, std::move(ticket), now)) {
-      if (threads_.size() < std::min(threads_max_, long_running_ + jobs_.size())) start_thread("search");
-      changed_.notify_one();
-      wake_reserve();
+      fill_slots();
       return true;
     }
   }
@@ -59,6 +145,18 @@ void ReaderPool::stop() {
     if (thread.joinable()) thread.join();
   }
   if (reserve_.joinable()) reserve_.join();
+  if (retired_.joinable()) retired_.join();
+  if (for_disk_) for_disk_->stop();
+}
+
+bool ReaderPool::owns_this_thread() const {
+  const auto* worker = dynamic_cast<const Worker*>(DiskWaiter::current());
+  return worker != nullptr && worker->belongs_to(*this);
+}
+
+size_t ReaderPool::threads() const {
+  const std::lock_guard lock(mutex_);
+  return threads_.size();
 }
 
 size_t ReaderPool::waiting() const {
@@ -71,32 +169,63 @@ FairQueue::Duration ReaderPool::backlog(const os::WorkTicket& ticket) const {
   return jobs_.backlog(ticket);
 }
 
-void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& lock) {
+// The reserve thread has no `worker`, and needs no slot.
+void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& lock, Worker* worker) {
   const auto begin = os::WorkClock::now();
   FairQueue::Job job = jobs_.pop(work, begin);
+  if (worker != nullptr) worker->begin_job(work);
   lock.unlock();
   job.run();
   job.run = nullptr;  // what it holds goes without the lock
-  const auto taken = os::WorkClock::now() - begin;
+  auto taken = os::WorkClock::now() - begin;
   lock.lock();
+  if (worker != nullptr) taken -= worker->end_job();  // the queue moves at the pace of the slots
   jobs_.finished(job, taken);
 }
 
-void ReaderPool::run() {
+void ReaderPool::run(bool permanent) {
+  Worker worker(*this);
   std::unique_lock lock(mutex_);
-  while (true) {
-    changed_.wait(lock, [this] { return stopping_ || jobs_.size() != 0; });
-    if (jobs_.size() == 0) return;
-    const model::WorkClass work = jobs_.next_class();
-    if (work == model::WorkClass::kItem) {
-      run_first(work, lock);
+  while (await_job(permanent, lock)) run_first(jobs_.next_class(), lock, &worker);
+  --idle_;
+  if (!stopping_) retire(lock);
+}
+
+// False if the thread should end. During a stop, the threads that have jobs also run those that are left.
+bool ReaderPool::await_job(bool permanent, std::unique_lock<std::mutex>& lock) {
+  while (!can_start_job()) {
+    if (stopping_) return false;
+    if (permanent) {
+      changed_.wait(lock);
       continue;
     }
-    ++long_running_;
-    wake_reserve();
-    run_first(work, lock);
-    --long_running_;
+    // Threads take jobs in turn, so under a steady load from memory none of them would ever time out.
+    if (threads_.size() > slots_ && os::WorkClock::now() - last_yield_ >= limits_.linger) return false;
+    if (changed_.wait_for(lock, limits_.linger) == std::cv_status::timeout) return can_start_job();
   }
+  return true;
+}
+
+void ReaderPool::retire(std::unique_lock<std::mutex>& lock) {
+  const auto self = std::ranges::find(threads_, std::this_thread::get_id(), &std::thread::get_id);
+  STATOR_ASSERT(self != threads_.end(), "a thread is listed until it retires");
+  std::thread previous = std::exchange(retired_, std::move(*self));
+  threads_.erase(self);
+  lock.unlock();
+  if (previous.joinable()) previous.join();
+}
+
+// Wakes one thread for a queued job. That one calls this again when it takes the job.
+void ReaderPool::fill_slots() {
+  if (resuming_ != 0 && running_ < slots_) slot_freed_.notify_one();
+  if (can_start_job()) {
+    if (idle_ != 0) {
+      changed_.notify_one();
+    } else if (!stopping_ && threads_.size() < slots_ + limits_.waits_max) {
+      start_thread(/*permanent=*/false);
+    }
+  }
+  wake_reserve();
 }
 
 void ReaderPool::wake_reserve() {
@@ -113,7 +242,7 @@ void ReaderPool::run_reserve() {
   while (true) {
     reserve_needed_.wait(lock, [this] { return stopping_ || needs_reserve(); });
     if (stopping_) return;  // the other threads run what is left
-    run_first(model::WorkClass::kItem, lock);
+    run_first(model::WorkClass::kItem, lock, nullptr);
   }
 }
 

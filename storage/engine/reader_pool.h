@@ -1,16 +1,24 @@
 // ReaderPool: threads for LevelDB reads, which block, so that the threads that drive Raft and its timers
 // never do.
+//
+// A job needs one of a few slots to run, so the cores bound CPU use and the memory for decoding. While it waits for the disk
+// (storage/files/read_scope.h), it lends its slot to another thread, so the disk decides how many reads are in flight:
+//
+//   queued ──▶ running ──▶ waiting for the disk ──▶ resuming: takes the next free slot ──▶ running
 #pragma once
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <thread>
 #include <vector>
 
+#include "os/memory_budget.h"
 #include "storage/engine/fair_queue.h"
 #include "storage/engine/read_budget.h"
 #include "storage/files/observer.h"
@@ -20,13 +28,21 @@ namespace stator::storage {
 // How much work was not done, by model::ShedReason.
 using ShedCounts = std::array<std::atomic<uint64_t>, model::kShedReasonNames.size()>;
 
-// Thread-safe. Jobs start in the order of a FairQueue. While all threads run other work, a reserve thread reads single items.
+// Beyond these bounds, a job that waits for the disk keeps its slot.
+struct DiskWaitLimits {
+  size_t waits_max = 64;  // in each pool
+  std::shared_ptr<os::MemoryBudget> memory = nullptr;  // waiting jobs draw on it until half is used; null: no bound
+  std::chrono::milliseconds linger{5'000};  // the additional threads end when no job has waited for so long
+};
+
+// Thread-safe. Jobs start in the order of a FairQueue. While all slots run other work, a reserve thread reads single items.
 class ReaderPool {
  public:
-  // Requires threads >= 1 and jobs_max >= 1.
-  explicit ReaderPool(size_t threads, size_t jobs_max = 10'000, StorageObserver& observer = no_observer());
-  // A pool for vector searches, whose threads start on demand. It counts into `shed`, which outlives it.
-  ReaderPool(size_t threads, size_t jobs_max, ShedCounts& shed);
+  // Requires slots >= 1 and jobs_max >= 1.
+  explicit ReaderPool(size_t slots, size_t jobs_max = 10'000, StorageObserver& observer = no_observer(),
+                      DiskWaitLimits limits = {});
+  // A pool that has no threads while it is idle. It has the limits and counters of `parent`, which outlives it.
+  ReaderPool(const char* thread_name, size_t slots, size_t jobs_max, ReaderPool& parent);
   // stop()s.
   ~ReaderPool();
 
@@ -40,28 +56,49 @@ class ReaderPool {
   size_t waiting() const;
   FairQueue::Duration backlog(const os::WorkTicket& ticket) const;
   ShedCounts& shed() { return shed_; }
+  // The pool for items that are not in memory. It has its own queue, so that the others never wait behind them.
+  ReaderPool& for_disk() { return for_disk_ ? *for_disk_ : *this; }
+  bool owns_this_thread() const;
+  size_t threads() const;
 
  private:
-  void start_thread(const char* name);
-  void run();
+  class Worker;
+
+  void run(bool permanent);
   void run_reserve();
   // These require mutex_.
-  bool needs_reserve() const { return long_running_ == threads_max_ && jobs_.size(model::WorkClass::kItem) != 0; }
+  bool start_thread(bool permanent);
+  bool can_start_job() const { return jobs_.size() != 0 && running_ + resuming_ < slots_; }
+  bool await_job(bool permanent, std::unique_lock<std::mutex>& lock);
+  void retire(std::unique_lock<std::mutex>& lock);
+  void fill_slots();
+  bool needs_reserve() const { return long_running_ >= slots_ && jobs_.size(model::WorkClass::kItem) != 0; }
   void wake_reserve();
-  void run_first(model::WorkClass work, std::unique_lock<std::mutex>& lock);
+  void run_first(model::WorkClass work, std::unique_lock<std::mutex>& lock, Worker* worker);
 
-  const size_t threads_max_;
+  const char* const thread_name_ = "reader";
+  const size_t slots_;
+  const DiskWaitLimits limits_;
   ShedCounts own_shed_{};
   ShedCounts& shed_ = own_shed_;
   StorageObserver& observer_;
-  mutable std::mutex mutex_;
-  std::condition_variable changed_;
-  std::condition_variable reserve_needed_;
-  FairQueue jobs_;           // by mutex_
-  size_t long_running_ = 0;  // by mutex_: jobs of other classes than single items
-  bool stopping_ = false;    // by mutex_
   ReadBudget budget_;
+  std::unique_ptr<ReaderPool> for_disk_;
+
+  mutable std::mutex mutex_;  // for all that follows
+  std::condition_variable changed_;
+  std::condition_variable slot_freed_;
+  std::condition_variable reserve_needed_;
+  FairQueue jobs_;
+  size_t idle_ = 0;          // threads without a job
+  size_t running_ = 0;       // jobs with a slot
+  size_t yielded_ = 0;       // jobs that have lent theirs
+  size_t resuming_ = 0;      // those of them that want it back
+  size_t long_running_ = 0;  // running or resuming jobs of other classes than single items
+  os::WorkClock::time_point last_yield_;
+  bool stopping_ = false;
   std::vector<std::thread> threads_;
+  std::thread retired_;  // the last one that has ended; the next one joins it
   std::thread reserve_;  // started when it is first needed
 };
 

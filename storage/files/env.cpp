@@ -20,6 +20,7 @@
 #include "storage/files/folder_access.h"
 #include "storage/files/overwritten_file.h"
 #include "storage/files/read_file.h"
+#include "storage/files/read_scope.h"
 #include "storage/files/status.h"
 #include "storage/files/table_salvage.h"
 #include "storage/files/table_seal.h"
@@ -278,7 +279,7 @@ class DatabaseEnv::TableFile : public leveldb::RandomAccessFile {
  public:
   TableFile(std::string name, leveldb::RandomAccessFile* file) : name_(std::move(name)), file_(file) {}
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
-    return as_damage(file_->Read(offset, size, result, scratch), name_);
+    return as_damage(ReadScope::read(*file_, offset, size, result, scratch), name_);
   }
   static leveldb::Status as_damage(const leveldb::Status& status, const std::string& name) {
     // LevelDB opens only what it needs. A NotFound would be taken for a row that is not there.
@@ -347,6 +348,8 @@ leveldb::Status DatabaseEnv::wrap(const std::string& name, leveldb::WritableFile
 }
 
 leveldb::Status DatabaseEnv::NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) {
+  *file = nullptr;
+  if (leveldb::Status allowed = ReadScope::before_opening_table(); !allowed.ok()) return allowed;
   leveldb::RandomAccessFile* inner = nullptr;
   const leveldb::Status status = salvage_ != nullptr && name.ends_with(".ldb")
                                      ? open_salvaged_table(files_, name, *salvage_, &inner)

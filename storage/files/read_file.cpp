@@ -3,16 +3,23 @@
 
 #include <fcntl.h>
 #include <sys/resource.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <memory>
+
+#include "storage/files/read_scope.h"
 
 namespace stator::storage {
 
 namespace {
+
+// No read of a usual block from the page cache takes this long.
+constexpr std::chrono::microseconds kDiskReadTimeMin{100};
 
 std::atomic<uint64_t> descriptors_kept{0};
 
@@ -53,8 +60,29 @@ class ReadFile final : public leveldb::RandomAccessFile {
   }
 
  private:
-  // Less than `size` only at the file's end: LevelDB takes it for a truncated block.
   leveldb::Status read(int descriptor, uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const {
+    const bool is_probe = ReadScope::take_probe();
+    if (has_nowait_.load(std::memory_order_relaxed)) {
+      if (!is_probe) return read_all(descriptor, offset, size, result, scratch);
+      const iovec buffer{scratch, size};
+      const ssize_t got = ::preadv2(descriptor, &buffer, 1, static_cast<off_t>(offset), RWF_NOWAIT);
+      if (got == static_cast<ssize_t>(size)) {
+        *result = leveldb::Slice(scratch, size);
+        return leveldb::Status::OK();
+      }
+      if (got >= 0 || errno == EAGAIN || errno == EINTR) return ReadScope::fail_probe();
+      has_nowait_.store(false, std::memory_order_relaxed);
+    }
+    // Some file systems, such as overlayfs, do not tell whether a read would wait. There, the file's last read predicts it.
+    if (is_probe && was_slow_.load(std::memory_order_relaxed)) return ReadScope::fail_probe();
+    const auto begin = std::chrono::steady_clock::now();
+    leveldb::Status status = read_all(descriptor, offset, size, result, scratch);
+    was_slow_.store(std::chrono::steady_clock::now() - begin >= kDiskReadTimeMin, std::memory_order_relaxed);
+    return status;
+  }
+
+  // Less than `size` only at the file's end: LevelDB takes it for a truncated block.
+  leveldb::Status read_all(int descriptor, uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const {
     size_t done = 0;
     while (done < size) {
       const ssize_t got = ::pread(descriptor, scratch + done, size - done, static_cast<off_t>(offset + done));
@@ -69,6 +97,8 @@ class ReadFile final : public leveldb::RandomAccessFile {
 
   const std::string name_;
   int descriptor_;  // -1: none is kept
+  mutable std::atomic<bool> has_nowait_{true};
+  mutable std::atomic<bool> was_slow_{false};
 };
 
 }  // namespace

@@ -1,0 +1,117 @@
+// The evaluation of reads, by kind of operation.
+#include "actors/partition/partition_reads.h"
+
+#include "actors/partition/result_charges.h"
+#include "actors/runtime/clock.h"
+#include "api/operations/items/batch_get_item.h"
+#include "api/operations/items/page_operation.h"
+#include "model/assert.h"
+#include "model/limits.h"
+#include "model/size.h"
+#include "net/gateway/answer_cost.h"
+
+namespace stator::actors {
+namespace {
+
+// Memory of the items that a batch has read: those of the smallest values take a hundred times what they count.
+constexpr uint64_t kBatchHeldMax = 64 * 1024 * 1024;
+
+api::Result<api::ItemAnswer> read_item(const api::Request& request, std::string_view key, const model::Table& table,
+                                       const StoreView& view) {
+  const auto& operation = static_cast<const api::ItemOperation&>(*request.operation);
+  api::Evaluation evaluation = operation.evaluate_routed(table, view, request, key, model::Stamp{wall_clock_micros()});
+  if (auto* error = std::get_if<api::Error>(&evaluation)) return api::Failure(std::move(*error));
+  STATOR_ASSERT(std::holds_alternative<api::Answer>(evaluation), "a read has no effects");
+  return std::get<api::ItemAnswer>(std::get<api::Answer>(std::move(evaluation)));
+}
+
+// Takes what the read costs of its table's throughput, where that is limited.
+template <class Answer, class Evaluate>
+api::Result<Answer> within_limits(Throttle& throttle, const std::optional<Throttle::Read>& charged, bool begins,
+                                  Evaluate evaluate) {
+  if (charged && begins) {
+    if (auto refused = throttle.refuse(*charged)) return api::Failure(std::move(*refused));
+  }
+  api::Result<Answer> answer = evaluate();
+  if (charged && answer.ok()) throttle.take(*charged, answer->capacity.read_units);
+  return answer;
+}
+
+template <class ReadItem>
+api::BatchAnswer read_batch_parts(const PartitionCall& call, const StoreView& view, const ReadItem& item) {
+  std::vector<StoreView::RowName> rows;
+  rows.reserve(call.keys.size());
+  for (const std::string& key : call.keys) rows.push_back({model::RowKind::kItem, key});
+  view.expect(std::move(rows));
+  api::BatchAnswer parts;
+  uint64_t bytes = 0;
+  uint64_t held = 0;
+  for (size_t i = 0; i < call.batch().parts.size(); ++i) {
+    // What is read beyond would be thrown away, and may not fit a message, or the memory.
+    if (bytes > model::kBatchGetResponseMax || held > kBatchHeldMax) {
+      parts.parts.emplace_back(api::response_is_full());
+      continue;
+    }
+    auto answer = item(*call.batch_part(i), call.keys.at(i));
+    if (answer.ok()) {
+      if (answer->item) bytes += model::size_bytes(*answer->item);
+      held += net::answer_cost(*answer);
+      parts.parts.emplace_back(std::move(*answer));
+    } else if (answer.error().code == api::ErrorCode::kServiceUnavailable) {
+      parts.parts.resize(call.batch().parts.size(), answer.error());
+      break;
+    } else {
+      parts.parts.emplace_back(std::move(answer.error()));
+    }
+  }
+  return parts;
+}
+
+}  // namespace
+
+api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, Throttle& throttle,
+                                        const std::optional<Throttle::Read>& charged, const NodeMemory& memory) {
+  // Reads that were admitted together may find the memory taken by the first ones.
+  if (call.forwarded_bytes != 0 && memory.requests->is_full() && !is_result_required(call)) return no_request_memory();
+  const auto item = [&](const api::Request& request, std::string_view key) {
+    return within_limits<api::ItemAnswer>(throttle, charged, true,
+                                          [&] { return held_item(memory, call, read_item(request, key, *call.table, view)); });
+  };
+  switch (call.operation().kind()) {
+    case api::OperationKind::kItem: {
+      auto answer = item(*call.request, call.keys.at(0));
+      if (!answer.ok()) return api::Failure(std::move(answer.error()));
+      return api::Answer(std::move(*answer));
+    }
+    case api::OperationKind::kPage: {
+      const auto& page = std::get<cluster::PagePart>(call.part);
+      // A page that was begun goes on: where each part asked, one over several partitions could never be whole.
+      const bool begins = page.before.scanned_count == 0;
+      auto answer = within_limits<api::PageAnswer>(throttle, charged, begins, [&] {
+        return static_cast<const api::PageOperation&>(call.operation())
+            .evaluate(*call.table, view, *call.request, page.range, page.before);
+      });
+      if (!answer.ok()) return api::Failure(std::move(answer.error()));
+      return held_page(memory, call, std::move(*answer));
+    }
+    case api::OperationKind::kBatch:
+      return api::Answer(read_batch_parts(call, view, item));
+    case api::OperationKind::kStream:  // read_changes()
+    case api::OperationKind::kTables:
+    case api::OperationKind::kStatic:
+    case api::OperationKind::kStatement:
+      break;
+  }
+  STATOR_ASSERT(false, "a partition holds items");
+  return api::internal_error("Internal server error");
+}
+
+StoreView::Keeps kept_by_read(const PartitionCall& call) {
+  if (call.operation().kind() != api::OperationKind::kPage) return StoreView::Keeps::kNothing;
+  const auto* page = dynamic_cast<const api::PageRequest*>(call.request.get());
+  // Expressions decode the attributes that they name, and a local index may fetch whole items.
+  const bool decodes = page == nullptr || page->projection || page->filter || (page->index_name && page->all_attributes);
+  return decodes ? StoreView::Keeps::kDecodedRows : StoreView::Keeps::kPackedRows;
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,88 @@
+// Preloaded into a server, this makes its table files behave as if the page cache had none of them, on a disk that serves any
+// number of reads at once. harness/cold_disk.py controls it, and reads its counters, through the file $SLOW_READ_FILE.
+#undef _FORTIFY_SOURCE  // it would define pread
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <string_view>
+
+namespace {
+
+constexpr off_t kReadAheadBytes = off_t{128} * 1024;
+constexpr int64_t kPollMicros = 10'000;
+
+struct Shared {
+  std::atomic<int64_t> delay_micros;  // 0: all is in the page cache. It is read again during a wait, so a test can end a hang
+  std::atomic<int64_t> lacks_nowait;  // as overlayfs does
+  std::atomic<int64_t> waiting;
+  std::atomic<int64_t> reads;
+};
+
+Shared& shared() {
+  static Shared* const mapped = [] {
+    const char* path = std::getenv("SLOW_READ_FILE");
+    const int file = path == nullptr ? -1 : open(path, O_RDWR | O_CLOEXEC);
+    void* memory = mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    if (memory == MAP_FAILED) std::abort();
+    close(file);
+    return static_cast<Shared*>(memory);
+  }();
+  return *mapped;
+}
+
+// Where this thread's last read of the file ended.
+off_t& last_end(int file) {
+  thread_local std::array<off_t, 256> ends{};
+  return ends[static_cast<size_t>(file) % ends.size()];
+}
+
+bool is_table_file(int file) {
+  std::array<char, 32> link{};
+  std::array<char, 1024> path{};
+  (void)std::snprintf(link.data(), link.size(), "/proc/self/fd/%d", file);
+  return readlink(link.data(), path.data(), path.size() - 1) > 0 && std::string_view(path.data()).ends_with(".ldb");
+}
+
+bool needs_disk(int file, size_t size, off_t offset) {
+  if (shared().delay_micros == 0) return false;
+  const bool is_sequential = offset != 0 && offset == last_end(file);
+  if (is_sequential && offset / kReadAheadBytes == (offset + static_cast<off_t>(size)) / kReadAheadBytes) return false;
+  return is_table_file(file);
+}
+
+ssize_t read_now(int file, void* buffer, size_t size, off_t offset) {
+  last_end(file) = offset + static_cast<off_t>(size);
+  return syscall(SYS_pread64, file, buffer, size, offset);
+}
+
+}  // namespace
+
+extern "C" ssize_t pread(int file, void* buffer, size_t size, off_t offset) {
+  if (needs_disk(file, size, offset)) {
+    ++shared().reads;
+    ++shared().waiting;
+    for (int64_t waited = 0; waited < shared().delay_micros; waited += kPollMicros)
+      usleep(static_cast<useconds_t>(std::min<int64_t>(shared().delay_micros, kPollMicros)));
+    --shared().waiting;
+  }
+  return read_now(file, buffer, size, offset);
+}
+
+// The server calls this only with one buffer and RWF_NOWAIT.
+extern "C" ssize_t preadv2(int file, const iovec* buffers, int count, off_t offset, int flags) {
+  if (count != 1 || flags != RWF_NOWAIT) std::abort();
+  if (shared().lacks_nowait == 0 && !needs_disk(file, buffers->iov_len, offset))
+    return read_now(file, buffers->iov_base, buffers->iov_len, offset);
+  errno = shared().lacks_nowait != 0 ? EOPNOTSUPP : EAGAIN;
+  return -1;
+}
