@@ -56,6 +56,7 @@ class PartitionCaller {
   bool expects_splits() const { return expects_splits_; }
   bool alone() const { return peers_ == nullptr; }
   const NodeMemory& memory() const { return server_.memory(); }
+  bool is_charged(const PartitionCall& read) const { return server_.is_charged(read); }
   // REQUIRES: !alone().
   Peers& peers() const { return *peers_; }
   const std::shared_ptr<Mailbox<RouterActor::Input>>& mailbox() const { return mailbox_; }

@@ -1,12 +1,30 @@
 // Reads the parts of a page, and merges them.
 #include "actors/router/routed_page.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "api/operations/items/page_operation.h"
 #include "api/operations/shared/common.h"
+#include "model/limits.h"
 
 namespace stator::actors {
 namespace {
+
+constexpr size_t kPartsAheadMax = 32;
+// The parts ahead get equal shares of this. Each may exceed its share by one item, and is then dropped.
+constexpr uint64_t kBytesAheadMax = uint64_t{2} * model::kPageSizeMax;
+
+// The fraction of all hashes that come before the key.
+double hash_fraction(std::string_view key) {
+  double fraction = 0;
+  for (size_t i = std::min<size_t>(key.size(), 6); i > 0; --i) fraction = (fraction + static_cast<uint8_t>(key[i - 1])) / 256;
+  return fraction;
+}
+
+api::PageProgress progress_after(const api::PageProgress& before, const api::PageAnswer& part) {
+  return {before.scanned_count + part.scanned_count, before.bytes_evaluated + part.bytes_evaluated};
+}
 
 // A Query costs the same however its item collection is split. Such a table has no local indexes, which would add to the cost.
 void round_capacity_once(api::PageAnswer& page, bool consistent) {
@@ -31,6 +49,7 @@ RoutedPage::RoutedPage(PartitionCaller& caller, api::RequestPtr request, const n
       refreshed_(refreshed),
       forward_(operation().forward(*request_)),
       rest_(std::move(range)),
+      start_(hash_fraction(rest_.from)),
       done_(std::move(done)) {
   if (before != nullptr) before_ = *before;
 }
@@ -38,7 +57,10 @@ RoutedPage::RoutedPage(PartitionCaller& caller, api::RequestPtr request, const n
 void RoutedPage::read_part(const RoutesPtr& routes, RequestBatch* batch) {
   const cluster::TableRoute* table = routes->map.find(table_->name);
   // The table was deleted. If another one has its name, the page must have nothing of the old one.
-  if (!table || table->table->id != table_->id) return caller_.restart(request_, context_, std::move(done_), refreshed_);
+  if (!table || table->table->id != table_->id) {
+    if (!finished_.exchange(true)) caller_.restart(request_, context_, std::move(done_), refreshed_);
+    return;
+  }
   const auto partitions = table->within(rest_, forward_);
   // Nothing to read is a page too: any partition can say so.
   const cluster::Partition& partition = partitions.empty() ? *table->partitions.front() : *partitions.front();
@@ -47,44 +69,133 @@ void RoutedPage::read_part(const RoutesPtr& routes, RequestBatch* batch) {
   part.range = reading_ = model::intersect(rest_, partition.range).value_or(rest_);
   // Only a request's first part waits for the other regions of a strongly consistent table. That covers all its partitions.
   part.consistent = !before_ && !answer_ && operation().consistent(*request_);
-  part.before = before_.value_or(api::PageProgress{});
-  if (answer_) {
-    part.before.scanned_count += answer_->scanned_count;
-    part.before.bytes_evaluated += answer_->bytes_evaluated;
-  }
+  part.before = progress();
   call->part = std::move(part);
+  // A part that is read in vain must not consume a table's throughput.
+  const bool reads_ahead = answer_ && ahead_.empty() && partitions.size() > 1 && forward_ && !is_within_collection(rest_) &&
+                           !caller_.is_charged(*call);
+  calling_ = true;
   caller_.dispatch(
       routes, std::move(call),
-      [page = shared_from_this(), mailbox = caller_.mailbox()](api::Result<api::Answer> result) {
+      [page = shared_from_this(), mailbox = caller_.mailbox(), first = !answer_,
+       reads_all = reading_ == rest_](api::Result<api::Answer> result) {
         const bool moved = !result.ok() && result.error().code == api::ErrorCode::kNotLeading;
-        bool last = !moved && (!result.ok() || page->reading_ == page->rest_ || std::get<api::PageAnswer>(*result).stopped);
-        if (page->answer_ || !last) return mailbox->push(PartitionResult{page, std::move(result)});
+        const bool last = !moved && (!result.ok() || reads_all || std::get<api::PageAnswer>(*result).stopped);
+        if (!first || !last) return mailbox->push(PartitionResult{page, std::move(result)});
         // The usual case: one partition gave the whole page. No need to wake the router.
-        page->done_(std::move(result));
+        page->finish(std::move(result));
       },
       batch);
+  if (reads_ahead) read_ahead(routes, Partitions(partitions).subspan(1));
+}
+
+api::PageProgress RoutedPage::progress() const {
+  const api::PageProgress before = before_.value_or(api::PageProgress{});
+  return answer_ ? progress_after(before, *answer_) : before;
+}
+
+// Hashes spread the items evenly, so the range that has been read predicts the rest. One more item is assumed than was found, or
+// the empty end of a large partition would look like an empty table.
+size_t RoutedPage::count_likely_to_fit(Partitions next) const {
+  constexpr uint64_t kAssumedItemBytes = 1024;
+  constexpr double kExtrapolationMax = 1024;
+  const auto* request = dynamic_cast<const api::PageRequest*>(request_.get());
+  const double reached = hash_fraction(rest_.from);
+  if (request == nullptr || reached <= start_) return 0;
+  size_t count = 0;
+  for (; count < std::min(next.size(), kPartsAheadMax); ++count) {
+    const std::string& end = count + 1 == next.size() ? rest_.to : next[count]->range.to;
+    const double factor = ((end.empty() ? 1 : hash_fraction(end)) - reached) / (reached - start_);
+    if (factor > kExtrapolationMax) break;
+    api::PageProgress expected = progress();
+    expected.scanned_count += static_cast<uint64_t>(factor * static_cast<double>(answer_->scanned_count + 1));
+    expected.bytes_evaluated += static_cast<uint64_t>(factor * static_cast<double>(answer_->bytes_evaluated + kAssumedItemBytes));
+    if (api::is_page_full(*request, expected)) break;
+  }
+  return count;
+}
+
+void RoutedPage::read_ahead(const RoutesPtr& routes, Partitions next) {
+  const os::MemoryBudget& memory = *caller_.memory().requests;
+  const size_t count = memory.has_room(memory.bytes_max() / 2) ? count_likely_to_fit(next) : 0;
+  if (count == 0) return;
+  cluster::PagePart part;
+  part.consistent = false;
+  // A partition stops at its share if it is told that the page has no more room than that.
+  part.before = progress();
+  part.before.bytes_evaluated =
+      model::kPageSizeMax - std::min<uint64_t>(model::kPageSizeMax - part.before.bytes_evaluated, kBytesAheadMax / count);
+  ahead_.resize(count);
+  for (size_t i = 0; i < count; ++i) {
+    const auto place = static_cast<uint32_t>(count - 1 - i);
+    part.range = ahead_[place].range = model::intersect(rest_, next[i]->range).value_or(rest_);
+    auto call = new_call(request_, context_, *next[i], table_);
+    call->part = part;
+    auto arrived = [page = shared_from_this(), mailbox = caller_.mailbox(), place](api::Result<api::Answer> result) {
+      // No budget counts the items of a part that has stopped, so they must not wait in the mailbox.
+      if (auto* read = result.ok() ? &std::get<api::PageAnswer>(*result) : nullptr; read != nullptr && read->stopped)
+        read->items.clear();
+      mailbox->push(PartitionResult{page, std::move(result), {place}});
+    };
+    caller_.dispatch(routes, std::move(call), std::move(arrived), nullptr);
+  }
 }
 
 void RoutedPage::add(PartitionResult& part) {
-  // Its partition has split since it was asked.
-  if (!part.result.ok() && part.result.error().code == api::ErrorCode::kNotLeading && caller_.reroutes(table_->name, table_->id))
-    return read_part(caller_.routes(), nullptr);
-  if (!part.result.ok()) return done_(api::Failure(std::move(part.result.error())));
-  auto& answer = std::get<api::PageAnswer>(*part.result);
-  bool stopped = answer.stopped;
+  if (finished_) return;
+  auto* read = part.result.ok() ? &std::get<api::PageAnswer>(*part.result) : nullptr;
+  if (!part.parts.empty()) {
+    PartAhead& ahead = ahead_.at(part.parts.front());
+    ahead.arrived = true;
+    if (read != nullptr && !read->stopped) ahead.complete = std::move(*read);
+  } else if (read != nullptr) {
+    calling_ = false;
+    append(std::move(*read));
+  } else if (part.result.error().code == api::ErrorCode::kNotLeading && caller_.reroutes(table_->name, table_->id)) {
+    calling_ = false;  // its partition has split since it was asked
+  } else {
+    finish(std::move(part.result));
+  }
+  if (!calling_) advance();
+}
+
+// Takes the parts that were read ahead, until one is still on its way or a partition has to be called.
+void RoutedPage::advance() {
+  while (!finished_ && !ahead_.empty() && ahead_.back().range.from == rest_.from) {
+    if (!ahead_.back().arrived) return;
+    PartAhead next = std::move(ahead_.back());
+    ahead_.pop_back();
+    const auto& request = static_cast<const api::PageRequest&>(*request_);
+    if (!next.complete || api::is_page_full(request, progress_after(progress(), *next.complete))) break;
+    reading_ = std::move(next.range);
+    append(std::move(*next.complete));
+  }
+  if (!finished_) read_part(caller_.routes(), nullptr);
+}
+
+// `part` is the result for reading_.
+void RoutedPage::append(api::PageAnswer part) {
+  const bool stopped = part.stopped;
   if (answer_) {
-    operation().merge(*answer_, std::move(answer));
+    operation().merge(*answer_, std::move(part));
     if (is_within_collection(rest_)) round_capacity_once(*answer_, operation().consistent(*request_));
   } else {
-    answer_ = std::move(answer);
+    answer_ = std::move(part);
   }
-  if (stopped || reading_ == rest_) return done_(api::Answer(std::move(*answer_)));
+  if (stopped || reading_ == rest_) {
+    ahead_.clear();
+    return finish(api::Answer(std::move(*answer_)));
+  }
   if (forward_) {
     rest_.from = reading_.to;
   } else {
     rest_.to = reading_.from;
   }
-  read_part(caller_.routes(), nullptr);
+}
+
+void RoutedPage::finish(api::Result<api::Answer> result) {
+  // Calls ahead may keep this object for a while, but should not keep what the callback holds.
+  if (!finished_.exchange(true)) std::exchange(done_, {})(std::move(result));
 }
 
 }  // namespace stator::actors

@@ -1,9 +1,15 @@
-// RoutedPage: a page of a Query or Scan. It reads the partitions of its range one after the other, each as the routes have it by
-// then. Only one call is in progress at a time, so it needs no lock. Private to the router.
+// RoutedPage: a page of a Query or Scan. It takes the partitions of its range in order, each as the routes have it by then. After
+// the first call, everything runs on the router actor. Private to the router.
+//
+// A Scan also reads ahead in the partitions that will probably fit into the page. Such a result is used only if it is complete
+// and leaves room in the page, for then it is what a call in its turn would have returned. Otherwise that call is made.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
+#include <span>
+#include <vector>
 
 #include "actors/router/partition_caller.h"
 
@@ -20,8 +26,21 @@ class RoutedPage final : public GatheredRequest, public std::enable_shared_from_
   void read_part(const RoutesPtr& routes, RequestBatch* batch);
 
  private:
+  struct PartAhead {
+    model::KeyRange range;
+    bool arrived = false;
+    std::optional<api::PageAnswer> complete = std::nullopt;
+  };
+  using Partitions = std::span<const std::shared_ptr<const cluster::Partition>>;
+
   void add(PartitionResult& part) override;
-  void abandon(api::Failure why) override { done_(std::move(why)); }
+  void abandon(api::Failure why) override { finish(std::move(why)); }
+  void finish(api::Result<api::Answer> result);
+  void append(api::PageAnswer part);
+  void advance();
+  size_t count_likely_to_fit(Partitions next) const;
+  void read_ahead(const RoutesPtr& routes, Partitions next);
+  api::PageProgress progress() const;
   const api::PageOperation& operation() const { return static_cast<const api::PageOperation&>(*request_->operation); }
 
   PartitionCaller& caller_;
@@ -34,6 +53,10 @@ class RoutedPage final : public GatheredRequest, public std::enable_shared_from_
   model::KeyRange rest_;     // still to be read
   model::KeyRange reading_;  // the part of rest_ that the current call reads
   std::optional<api::PageAnswer> answer_;
+  const double start_;            // of the range, as a fraction of all hashes
+  bool calling_ = false;          // the call for reading_ is in progress
+  std::vector<PartAhead> ahead_;  // the nearest is last, and is removed only after it has arrived
+  std::atomic<bool> finished_{false};
   net::Done done_;
 };
 

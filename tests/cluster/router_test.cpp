@@ -6,45 +6,15 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <caf/all.hpp>
-#include <functional>
 #include <future>
 #include <set>
 #include <thread>
 
 #include "model/index.h"
-#include "storage/files/env_memory.h"
-#include "storage/store.h"
-#include "tests/unit/cluster/cluster_testing.h"
+#include "tests/cluster/router_testing.h"
 
-namespace stator::actors {
+namespace stator::actors::router_testing {
 namespace {
-
-using AnyAnswer = api::Result<api::Answer>;
-using model::AttributeType;
-using model::PartitionId;
-
-// The only table has this id, and so has the first of its partitions, which node 2 leads.
-RoutesPtr routes_of(uint64_t id, AttributeType key, uint32_t partitions = 1) {
-  cluster::ClusterState state;
-  model::Table table = cluster::test_table();
-  table.id = model::TableId(id);
-  table.key.partition_key.type = key;
-  table.attribute_definitions = {table.key.partition_key};
-  state.tables.put(table);
-  PartitionRoutes routes;
-  for (uint32_t i = 0; i < partitions; ++i) {
-    cluster::Partition partition;
-    partition.id = PartitionId(id + i);
-    partition.table = table.id;
-    partition.range = model::segment_range(i, partitions);
-    state.partitions.put(partition);
-    auto route = std::make_shared<PartitionRoute>();
-    route->leader = 2;
-    routes.insert_or_assign(partition.id, std::move(route));
-  }
-  return std::make_shared<const Routes>(Routes{cluster::PartitionMap(state), {}, std::move(routes)});
-}
 
 // Beside the table, there is one that holds its vector index "near". That has this id, and so has its first partition.
 RoutesPtr vector_routes_of(uint64_t id, uint32_t partitions) {
@@ -80,86 +50,6 @@ RoutesPtr vector_routes_of(uint64_t id, uint32_t partitions) {
 RoutesPtr no_tables() {
   return std::make_shared<const Routes>(Routes{cluster::PartitionMap(cluster::ClusterState{}), {}, {}});
 }
-
-class RouterTest : public testing::Test, public Peers {
- public:
-  model::NodeId self() const override { return model::NodeId(1); }
-  bool connected(model::NodeId) const override { return true; }
-  bool serves_follower_reads(model::NodeId node) override { return node != impaired_; }
-  void forward(model::NodeId node, const PartitionCall& call, Forwarded done) override {
-    asked_nodes_.emplace_back(node.value, call.applied_min);
-    asked_.push_back(call.partition);
-    asked_for_step_ = call.is_step();
-    if (holds_ || node == stalled_) return held_.push_back(std::move(done));
-    done(cluster::ForwardAnswer{answer_(asked_.size()), applied_, asked_.size() == lost_turn_});
-  }
-  void change_tables(const PartitionCall&, net::Done done) override { done(api::internal_error("No test changes tables")); }
-  void refresh(std::chrono::steady_clock::time_point, size_t, MetadataBarrier::Then then) override {
-    ++refreshes_;
-    if (unheard_) router_->publish(unheard_);
-    then(freshness_);
-  }
-
- protected:
-  void SetUp() override {
-    auto store = storage::Store::open(*files_, "/data");
-    ASSERT_TRUE(store.ok()) << store.error().text();
-    store_ = std::move(*store);
-    config_.set("scheduler.max-threads", int64_t{1});
-    system_ = std::make_unique<caf::actor_system>(config_);
-    router_ = std::make_unique<Router>(store_->items(), disk_, throttle_, this, metrics_, StreamServices{.readers = &readers_});
-    router_->set_memory(memory_);
-    router_->start(*system_);
-    router_->publish(routes_of(7, AttributeType::kS));
-  }
-  void TearDown() override {
-    if (!router_) return;
-    router_->stop();
-    system_->await_all_actors_done();
-    system_.reset();
-    router_.reset();
-  }
-
-  // Its deadline ends it, if nothing else does.
-  AnyAnswer execute(std::string_view operation, const std::string& json) {
-    auto promise = std::make_shared<std::promise<AnyAnswer>>();
-    auto future = promise->get_future();
-    net::CallContext context;
-    context.deadline = std::chrono::steady_clock::now() + timeout_;
-    context.body = body_;
-    router_->execute(cluster::request_of(operation, json), context,
-                     [promise](AnyAnswer result) { promise->set_value(std::move(result)); });
-    while (future.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready) router_->tick();
-    return future.get();
-  }
-
-  std::function<AnyAnswer(size_t turn)> answer_;  // of whoever is asked, from the first turn on
-  size_t lost_turn_ = 0;                          // in which the connection breaks
-  std::vector<PartitionId> asked_;                // one after the other
-  bool asked_for_step_ = false;                   // the last time
-  std::shared_ptr<const std::string> body_;       // of the requests
-  RoutesPtr unheard_;                             // what there is by now; null: what this node knows
-  Freshness freshness_ = Freshness::kFresh;
-  size_t refreshes_ = 0;
-  std::vector<std::pair<uint64_t, raft::Index>> asked_nodes_;  // each with the index that a follower needs
-  raft::Index applied_ = 0;                                    // in the responses
-  model::NodeId impaired_;
-  model::NodeId stalled_;  // as holds_, for one node
-  std::chrono::milliseconds timeout_{60'000};
-  bool holds_ = false;           // whoever is asked does not answer yet
-  std::vector<Forwarded> held_;  // what waits for that
-
-  std::unique_ptr<storage::FileSystem> files_ = storage::memory_file_system();
-  std::unique_ptr<storage::Store> store_;
-  monitoring::Metrics metrics_{"test"};
-  DiskGuard disk_{[] { return UINT64_MAX; }, 0};
-  Throttle throttle_{false, [] { return RoutesPtr(); }, metrics_};
-  storage::ReaderPool readers_{1};
-  caf::actor_system_config config_;
-  std::unique_ptr<caf::actor_system> system_;
-  NodeMemory memory_;
-  std::unique_ptr<Router> router_;
-};
 
 // The regression: the second node knew nothing of what the first one may have done, and its "nothing was done" went to the client.
 TEST_F(RouterTest, AWriteThatMayHaveBeenDoneIsNotSaidToBeRefused) {
@@ -495,4 +385,4 @@ TEST_F(RouterTest, SearchesHoldABoundedNumberOfCallsAndBytes) {
 }
 
 }  // namespace
-}  // namespace stator::actors
+}  // namespace stator::actors::router_testing

@@ -31,6 +31,16 @@ size_t expected_json_bytes(const PageAnswer& page) {
   return std::min<size_t>(bytes, 2 * model::kPageSizeMax);
 }
 
+expressions::ConditionCost page_filter_cost(const PageRequest& request) {
+  return request.filter ? expressions::condition_cost(*request.filter) : expressions::ConditionCost();
+}
+
+bool reaches_page_limit(const PageRequest& request, const expressions::ConditionCost& filter, const PageProgress& read) {
+  return read.scanned_count >= request.limit.value_or(std::numeric_limits<uint64_t>::max()) ||
+         read.bytes_evaluated >= model::kPageSizeMax ||
+         filter.work(read.scanned_count, read.bytes_evaluated) > expressions::kConditionWorkMax;
+}
+
 // One partition's part of a page, entry by entry.
 class PageBuilder {
  public:
@@ -42,7 +52,7 @@ class PageBuilder {
         before_(before),
         target_(reading_target(table, request)),
         fetches_(fetches_items(table, target_, request)),
-        filter_cost_(request.filter ? expressions::condition_cost(*request.filter) : expressions::ConditionCost()) {}
+        filter_cost_(page_filter_cost(request)) {}
 
   // Takes what stands under `key`; false where the page is full or reading failed.
   bool take(std::string_view key, const ScannedItem& entry) {
@@ -58,8 +68,7 @@ class PageBuilder {
     // Full exactly here, even where nothing follows: the service looks no further either.
     const uint64_t scanned = before_.scanned_count + page_.scanned_count;
     const uint64_t bytes = before_.bytes_evaluated + page_.bytes_evaluated;
-    page_.stopped = scanned >= request_.limit.value_or(std::numeric_limits<uint64_t>::max()) || bytes >= model::kPageSizeMax ||
-                    filter_cost_.work(scanned, bytes) > expressions::kConditionWorkMax;
+    page_.stopped = reaches_page_limit(request_, filter_cost_, {scanned, bytes});
     if (!page_.stopped) return true;
     page_.last_key = key;
     page_.last_evaluated_key = page_key(table_, target_, entry.payload.decode());
@@ -221,6 +230,10 @@ void PageReader::write_answer(const Request& request, const Answer& answer, json
   if (const model::Item* last = last_evaluated_key(request, *page)) out.key("LastEvaluatedKey").item(*last);
   write_consumed_capacity(request, page->capacity, page_request.capacity, out);
   out.end_object();
+}
+
+bool is_page_full(const PageRequest& request, const PageProgress& read) {
+  return reaches_page_limit(request, page_filter_cost(request), read);
 }
 
 Result<void> read_select(const json::Value& body, PageRequest& request) {

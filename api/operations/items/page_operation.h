@@ -52,6 +52,9 @@ class PageReader : public PageOperation {
   virtual bool ends_at(const Request& /*request*/, const model::Item& /*key*/) const { return false; }
 };
 
+// Whether a page ends once it has read so much.
+bool is_page_full(const PageRequest& request, const PageProgress& read);
+
 // Select against ProjectionExpression, AttributesToGet and IndexName.
 Result<void> read_select(const json::Value& body, PageRequest& request);
 // IndexName, ConsistentRead, Limit, ReturnConsumedCapacity.
