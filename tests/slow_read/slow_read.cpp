@@ -15,6 +15,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <string_view>
+#include <utility>
 
 namespace {
 
@@ -24,6 +25,7 @@ constexpr int64_t kPollMicros = 10'000;
 struct Shared {
   std::atomic<int64_t> delay_micros;  // 0: all is in the page cache. It is read again during a wait, so a test can end a hang
   std::atomic<int64_t> lacks_nowait;  // as overlayfs does
+  std::atomic<int64_t> only_probed;   // spares background work, which does not try RWF_NOWAIT first
   std::atomic<int64_t> waiting;
   std::atomic<int64_t> reads;
 };
@@ -39,6 +41,8 @@ Shared& shared() {
   }();
   return *mapped;
 }
+
+thread_local off_t probed_offset = -1;
 
 // Where this thread's last read of the file ended.
 off_t& last_end(int file) {
@@ -68,7 +72,8 @@ ssize_t read_now(int file, void* buffer, size_t size, off_t offset) {
 }  // namespace
 
 extern "C" ssize_t pread(int file, void* buffer, size_t size, off_t offset) {
-  if (needs_disk(file, size, offset)) {
+  const bool probed = std::exchange(probed_offset, -1) == offset;
+  if ((probed || shared().only_probed == 0) && needs_disk(file, size, offset)) {
     ++shared().reads;
     ++shared().waiting;
     for (int64_t waited = 0; waited < shared().delay_micros; waited += kPollMicros)
@@ -83,6 +88,7 @@ extern "C" ssize_t preadv2(int file, const iovec* buffers, int count, off_t offs
   if (count != 1 || flags != RWF_NOWAIT) std::abort();
   if (shared().lacks_nowait == 0 && !needs_disk(file, buffers->iov_len, offset))
     return read_now(file, buffers->iov_base, buffers->iov_len, offset);
+  probed_offset = offset;
   errno = shared().lacks_nowait != 0 ? EOPNOTSUPP : EAGAIN;
   return -1;
 }
