@@ -171,6 +171,7 @@ std::optional<std::string> Console::server_json() {
   api::json::Writer out(text);
   out.begin_object().key("version").string(server_->version).key("now").integer(console_now_ms());
   out.key("api_port").integer(server_->api_port).key("admin_port").integer(server_->admin_port);
+  out.key("in_memory").boolean(server_->in_memory);
   out.key("auth").boolean(server_->auth).key("interval").integer(kHistoryInterval.count()).end_object();
   return text;
 }

@@ -46,6 +46,7 @@ class Console {
     uint16_t api_port = 0;
     uint16_t admin_port = 0;
     bool auth = false;
+    bool in_memory = false;
   };
 
   explicit Console(Sources sources) : sources_(std::move(sources)) {}

@@ -347,7 +347,7 @@ def test_a_thousand_tables_and_a_busy_stream_take_bounded_memory(console, own_se
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda n: tables.create(client, name=f"table-{n:04}"), range(999)))
     tables.create(client, name="busy", **STREAM)
-    console.open(admin(server))
+    console.open(admin(server), "cluster")
     expect(console.card("Partitions")).to_contain_text("1–15 of 1,000")
     console.follow("Tables")
     console.page.get_by_label("Filter tables").fill("0987")

@@ -70,7 +70,7 @@ function nodeBox(node, partitions) {
       ["Requests", last ? `${rate(requestsOf(last))}/s` : rate(null)],
       ["Processor", percent(history?.samples.at(-1)?.cores)],
       ["Memory", bytes(history?.memory_bytes)],
-      ["Disk free", bytes(history?.disk_free_bytes || null)],
+      session.server?.in_memory ? ["Data", "in memory"] : ["Disk free", bytes(history?.disk_free_bytes || null)],
       ["Version", node.version ?? session.server?.version],
       ["Commit", node.build?.split(".g")[1] ?? muted("unknown")],
     ]),
@@ -81,7 +81,7 @@ function tolerance() {
   const { node, has_majority, can_lose } = cluster();
   const minority = `This is only the view of node ${node}, which reaches no majority. The others may be serving without it.`;
   const text = has_majority === false ? minority : can_lose && `The cluster can lose ${can_lose}.`;
-  return text ? [h("p", { class: "muted" }, text)] : [];
+  return text ? [h("p", { class: "muted padded" }, text)] : [];
 }
 
 function topology() {

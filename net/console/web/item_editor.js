@@ -140,8 +140,11 @@ function editItem({ description, changed }, original) {
   formDialog({ title: "Edit item", verb: "Save", run, wide: true }, hint, editor.content, conflict);
 }
 
-/** @param {Item} item */
-const itemText = (item) => h("pre", { tabindex: "0" }, printItem(item, needsTypes({ M: item }) ? "typed" : "plain", []));
+/** @param {Item} item @param {Table} [description] Its keys come first. */
+function itemText(item, description) {
+  const keys = keyNames(description?.KeySchema ?? []);
+  return h("pre", { tabindex: "0" }, printItem(item, needsTypes({ M: item }) ? "typed" : "plain", keys));
+}
 
 /** @param {Target} target @param {Item} item */
 function deleteItem({ description, changed }, item) {
@@ -156,7 +159,7 @@ function deleteItem({ description, changed }, item) {
     changed();
   }
 
-  formDialog({ title: "Delete item", verb: "Delete", danger: true, run }, itemText(item));
+  formDialog({ title: "Delete item", verb: "Delete", danger: true, run }, itemText(item, description));
 }
 
 /** @param {Target} target @param {Item} item */
@@ -181,5 +184,5 @@ export function openItem(item, target) {
   };
   const actions = [dangerButton("Delete…", open(deleteItem)), button("Copy…", open(addItem)), button("Edit…", open(editItem))];
   if (target.description.VectorIndexes?.length) actions.splice(1, 0, button("Find similar…", open(findSimilar)));
-  const element = dialog("Item", itemText(item), problem, h("footer", {}, actions));
+  const element = dialog("Item", itemText(item, target.description), problem, h("footer", {}, actions));
 }

@@ -3,13 +3,24 @@
 /** @import {Item, Page, Table} from "./types.js" */
 import { setViewParameters, viewParameters } from "./address.js";
 import { formDialog } from "./dialogs.js";
-import { h } from "./dom.js";
+import { h, patch } from "./dom.js";
 import { download } from "./download.js";
+import { count } from "./format.js";
 import { addItem, openItem } from "./item_editor.js";
 import { fromParameters, notePaths, pageKeys, requestOf, toParameters } from "./item_query.js";
 import { queryForm } from "./query_form.js";
-import { defaultColumns, FILTERED_CALLS_MAX, FILTERED_ITEMS, itemTable, PAGE_ITEMS, Results } from "./results.js";
+import {
+  areMixed,
+  defaultColumns,
+  FILTERED_CALLS_MAX,
+  FILTERED_ITEMS,
+  groupedItems,
+  itemTable,
+  PAGE_ITEMS,
+  Results,
+} from "./results.js";
 import { call } from "./server.js";
+import { describeTable } from "./table_actions.js";
 import { columnsOf, keyOf } from "./values.js";
 import { button, card, empty, muted } from "./widgets.js";
 
@@ -66,7 +77,13 @@ function chooseColumns(names, shown, apply) {
 export function itemBrowser(description) {
   let query = fromParameters(viewParameters());
   const results = new Results();
-  const refresh = () => results.refresh();
+  const total = h("span", { class: "muted" });
+  const showTotal = (/** @type {Table} */ { ItemCount }) =>
+    patch(total, `Item count: about ${count(ItemCount)}. Leave the key empty to scan.`);
+  const refresh = () => {
+    results.refresh();
+    describeTable(description.TableName).then(showTotal, () => {}); // The results show the error.
+  };
   const target = { description, changed: refresh };
   const keys = () => pageKeys(description, query.index);
   /** @type {Map<string, string>} */
@@ -75,7 +92,9 @@ export function itemBrowser(description) {
   /** @param {Item[]} items */
   function draw(items) {
     for (const item of items) notePaths(item, seenPaths);
-    if (items.length) return itemTable(items, keys(), (item) => openItem(item, target), query.columns);
+    const open = (/** @type {Item} */ item) => openItem(item, target);
+    if (!query.columns.length && keys().length > 1 && areMixed(items, keys())) return groupedItems(items, keys(), open);
+    if (items.length) return itemTable(items, keys(), open, query.columns);
     if (query.filters.length) return empty("No items match the filter");
     return query.keys.length ? empty("No item has this key") : empty("No items");
   }
@@ -101,12 +120,8 @@ export function itemBrowser(description) {
     show();
   });
   show();
+  showTotal(description);
   const tools = [button("Columns…", columns), button("Download…", save), button("Add item…", () => addItem(target))];
-  const element = card(
-    "Items",
-    [controls, results.element],
-    muted("Leave the key empty to scan."),
-    h("div", { class: "tools" }, tools),
-  );
+  const element = card("Items", [controls, results.element], total, h("div", { class: "tools" }, tools));
   return { element, refresh };
 }

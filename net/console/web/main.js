@@ -55,7 +55,7 @@ function route() {
 function showView() {
   if (connection === "new" || connection === "locked") return;
   const [first, name, tab] = route();
-  const section = first || "cluster";
+  const section = first || (session.server?.in_memory ? "tables" : "cluster");
   clearView();
   for (const link of document.querySelectorAll(".top nav a")) {
     link.ariaCurrent = link.getAttribute("href") === href(section === "nodes" ? "cluster" : section) ? "page" : null;

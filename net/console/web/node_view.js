@@ -24,7 +24,9 @@ function resourceTiles(node) {
   return [
     tile("Processor", percent(history?.samples.at(-1)?.cores), "of one core"),
     tile("Memory", bytes(history?.memory_bytes), "resident"),
-    tile("Disk free", bytes(history?.disk_free_bytes || null), `of ${bytes(disk || null)}`),
+    session.server?.in_memory
+      ? tile("Data", "In memory", "gone with this process")
+      : tile("Disk free", bytes(history?.disk_free_bytes || null), `of ${bytes(disk || null)}`),
   ];
 }
 
@@ -55,7 +57,8 @@ export function showNode(root, signal, name) {
   const note = h("p", { class: "muted note" });
   const details = h("div", { class: "padded" });
   const requests = requestCharts(signal);
-  const resources = RESOURCES.map((one) => ({ ...one, ...timeChart(signal, one.title, one.format) }));
+  const charted = RESOURCES.filter(({ key }) => key !== "disk_free_bytes" || !session.server?.in_memory);
+  const resources = charted.map((one) => ({ ...one, ...timeChart(signal, one.title, one.format) }));
   root.append(
     h("h1", {}, h("a", { href: href("cluster") }, "Cluster"), muted(" / "), `Node ${id} `, state),
     tiles,

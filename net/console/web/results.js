@@ -3,14 +3,16 @@
 /** @import {Item, Page} from "./types.js" */
 import { h, patch } from "./dom.js";
 import { latency, plural } from "./format.js";
-import { attribute, cell, columnsOf } from "./values.js";
-import { button, empty, failure, loading, table } from "./widgets.js";
+import { attribute, cell, columnsOf, literal, wholeKey } from "./values.js";
+import { button, empty, failure, loading, muted, table } from "./widgets.js";
 
 export const PAGE_ITEMS = 50;
 // A filter may pass few items, so one page of the console reads up to ten of the API's.
 export const FILTERED_ITEMS = 1000;
 export const FILTERED_CALLS_MAX = 10;
 const COLUMNS_MAX = 12;
+const MIXED_COLUMNS_MIN = 5;
+const MIXED_FILL_MAX = 0.7;
 
 /** @typedef {(previous: Page | undefined) => Promise<Page>} Reader reads the page after `previous` */
 
@@ -38,9 +40,63 @@ export function defaultColumns(items, keys) {
 export function itemTable(items, keys, open, chosen = []) {
   const shown = chosen.length ? chosen : defaultColumns(items, keys);
   const others = chosen.length ? 0 : columnsOf(items, keys).length - shown.length;
-  const rows = items.map((item) => [button("Open", () => open(item)), ...shown.map((name) => cell(attribute(item, name)))]);
+  const rows = items.map((item) => [
+    button("Open", () => open(item)),
+    ...shown.map((name) => (keys.includes(name) ? wholeKey : cell)(attribute(item, name))),
+  ]);
   // The blank keeps a name that begins with ">" from being read as an alignment.
   return table(["Item", ...shown.map((name) => ` ${name}`), ...(others ? [`and ${plural(others, "other")}`] : [])], rows);
+}
+
+/** Whether the items differ so much that many cells of their columns would be empty. @param {Item[]} items @param {string[]} keys */
+export function areMixed(items, keys) {
+  const names = items.flatMap((item) => Object.keys(item)).filter((name) => !keys.includes(name));
+  const columns = new Set(names).size;
+  return columns >= MIXED_COLUMNS_MIN && names.length <= MIXED_FILL_MAX * columns * items.length;
+}
+
+/**
+ * A group of rows for each partition key, in which each item shows its own attributes.
+ * @param {Item[]} items in the order of a scan or a query, so equal partition keys are adjacent
+ * @param {string[]} keys the partition key comes first
+ * @param {(item: Item) => void} open
+ */
+export function groupedItems(items, keys, open) {
+  const [partitionKey, ...otherKeys] = new Set(keys);
+  /** @param {Item} item */
+  const ownAttributes = (item) => {
+    const names = columnsOf([item], []).filter((name) => !keys.includes(name));
+    const pairs = names
+      .slice(0, COLUMNS_MAX)
+      .map((name) => h("span", {}, h("bdi", { class: "muted" }, name), " ", cell(item[name])));
+    return h(
+      "div",
+      { class: "own-attributes" },
+      pairs,
+      names.length > COLUMNS_MAX && muted(`and ${plural(names.length - COLUMNS_MAX, "other")}`),
+    );
+  };
+  const element = table(
+    ["Item", ...otherKeys.map((name) => ` ${name}`), "Attributes"],
+    items.map((item) => [
+      button("Open", () => open(item)),
+      ...otherKeys.map((name) => wholeKey(attribute(item, name))),
+      ownAttributes(item),
+    ]),
+  );
+  element.querySelectorAll("tbody tr").forEach((row, at) => {
+    const key = items[at][partitionKey];
+    if (at > 0 && literal(items[at - 1][partitionKey]) === literal(key)) return;
+    const heading = h(
+      "th",
+      { scope: "row", colspan: String(otherKeys.length + 2) },
+      h("bdi", {}, partitionKey),
+      " ",
+      wholeKey(key),
+    );
+    row.before(h("tr", { class: "item-group" }, heading));
+  });
+  return element;
 }
 
 export class Results {

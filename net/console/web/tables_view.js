@@ -14,7 +14,7 @@ import { pause } from "./polling.js";
 import { tableBadge } from "./problems.js";
 import { requestsPanel } from "./requests_view.js";
 import { createIndex, createTable, createVectorIndex } from "./schema_forms.js";
-import { call, CallError } from "./server.js";
+import { apiOrigin, call, CallError, session } from "./server.js";
 import { statementEditor } from "./statements.js";
 import {
   deleteIndex,
@@ -101,7 +101,9 @@ export function showTables(root, signal) {
     none: () => empty("No tables yet", "Create one here or with any SDK, or load a file into a new one:", importCommand()),
     shown: () => details.want(list.visible.map((row) => row.name)),
   });
-  root.append(h("div", { class: "heading" }, h("h1", {}, "Tables"), button("Create table…", createTable)), list.card("All tables"));
+  const endpoint = Boolean(session.apiPort) && h("span", {}, muted("Endpoint "), h("code", {}, apiOrigin()));
+  const tools = h("div", { class: "tools" }, endpoint, button("Create table…", createTable));
+  root.append(h("div", { class: "heading" }, h("h1", {}, "Tables"), tools), list.card("All tables"));
   onCluster(signal, () => list.show(userTables()));
 }
 

@@ -25,7 +25,8 @@
  */
 
 /**
- * @typedef {{version: string, now: number, api_port: number, admin_port: number, auth: boolean, interval: number}} Server
+ * @typedef {{version: string, now: number, api_port: number, admin_port: number, auth: boolean, in_memory?: boolean,
+ *   interval: number}} Server
  * @typedef {{id: number, zone: string, connected: boolean, endpoint: string, admin: string, phase?: string,
  *   version?: string, metadata_voter?: boolean, impairments?: string[], build?: string}} ClusterNode
  * @typedef {{id: string, leader: number | null, replicas: number[], lag_entries?: number, lag_known?: boolean}} Partition

@@ -76,6 +76,10 @@ export function cell(value) {
   return h("bdi", { class: `value type-${Object.keys(value)[0]}` }, cut ? `${text.slice(0, CELL_CHARACTERS_MAX)}…` : text);
 }
 
+/** Keys often differ only at their end, so they wrap instead of being cut. @param {Value | undefined} value */
+export const wholeKey = (value) =>
+  value && h("bdi", { class: `value whole type-${Object.keys(value)[0]}` }, value.S || literal(value));
+
 /** The values of a key, in the order of `names`. @param {Item} key @param {string[]} names */
 export const keyCells = (key, names) =>
   h(
