@@ -40,7 +40,9 @@
 #include "cli/streams/trigger_commands.h"
 #include "os/wall_clock.h"
 #include "server/output/terminal.h"
+#include "server/serve/database_per_key.h"
 #include "server/serve/serve.h"
+#include "server/serve/stop_signals.h"
 #include "server/settings/access_config.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/config.h"
@@ -62,7 +64,9 @@ int serve_main(const Invocation& call) {
   if (!config) return print_message(config.error());
   const auto refusal = config->in_memory ? std::nullopt : refuse_launcher_folder(config->data_dir);
   if (refusal) return print_error(*refusal);
-  return detaches ? serve_detached(*config, words) : serve(*config, release());
+  if (detaches) return serve_detached(*config, words);
+  if (config->exits_with_parent) stop_when_parent_ends();
+  return config->database_per_key ? serve_database_per_key(*config, words, release()) : serve(*config, release());
 }
 
 int stop_main(const Invocation& call) {

@@ -75,6 +75,8 @@ struct NodeOptions {
   consumers::TriggerOptions triggers = {};  // in a cluster the node attaches itself to the lease of their guard
   // For tests of programs: by how much a table's global indexes are to lag. Any thread. Null: they never do on purpose.
   std::function<std::chrono::milliseconds(std::string_view table)> index_lag = nullptr;
+  // Likewise: whether a table's expired items are to stay for now.
+  std::function<bool(std::string_view table)> holds_expiry = nullptr;
   size_t reader_threads = 2;
   size_t search_threads = 1;  // for vector searches; they start on demand
   storage::VectorOptions vectors = {};

@@ -354,6 +354,7 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   services.stream_retention_micros = options_.stream_retention_micros;
   services.keeps_stream_records = [&context] { return context.keeps_stream_records(); };
   services.index_lag = options_.index_lag;
+  services.holds_expiry = options_.holds_expiry;
   services.build_read = [&metrics](uint64_t read, uint64_t skipped) {
     metrics.index_build_items_total.Increment(static_cast<double>(read));
     metrics.index_build_skipped_items_total.Increment(static_cast<double>(skipped));

@@ -29,10 +29,11 @@ class RecentTokens {
     }
   }
   // Whether it was used for another request. A mistake that is not known here goes untold, and does no harm.
-  bool contradicts(const Id& transaction, const Id& digest, uint64_t now_micros) const {
+  bool contradicts(const Id& transaction, const Id& digest, uint64_t now_micros, uint64_t since_micros = 0) const {
     const os::MutexLock lock(mutex_);
     const auto known = known_.find(transaction);
-    return known != known_.end() && !is_old(known->second, now_micros) && known->second.digest != digest;
+    if (known == known_.end() || known->second.at_micros < since_micros) return false;
+    return !is_old(known->second, now_micros) && known->second.digest != digest;
   }
 
  private:

@@ -190,9 +190,9 @@ api::Result<void> Transactions::begin(const api::RequestPtr& request, const net:
   run->reads_until = std::min(context.deadline, Clock::now() + kTransactionReadMax);
   if (run->writes()) {
     if (const std::string& token = run->typed().token; !token.empty()) {
-      run->transaction = id_of_token(token);
+      run->transaction = id_of_token(context.token_scope == 0 ? token : token + '\0' + std::to_string(context.token_scope));
       run->digest = run->typed().digest;
-      if (tokens_.contradicts(run->transaction, run->digest, wall_clock_micros()))
+      if (tokens_.contradicts(run->transaction, run->digest, wall_clock_micros(), context.tokens_since_micros))
         return done(api::idempotent_parameter_mismatch()), api::Result<void>();
     }
   }

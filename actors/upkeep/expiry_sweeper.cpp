@@ -32,6 +32,8 @@ std::optional<ExpiredItems> find_expired_items(const LedPartition& partition, cl
   const auto state = services.items.partition_state(partition.id);
   if (!state.ok()) return std::nullopt;
   if (!services.trusts_clock()) return ExpiredItems{std::move(plan), UpkeepClock::now() + services.sweep_interval};
+  if (!table.index_of && services.holds_expiry && services.holds_expiry(table.name))
+    return ExpiredItems{std::move(plan), UpkeepClock::now() + services.sweep_interval / 4};
 
   ExpiredItems found{std::move(plan)};
   const auto look = found.plan.begin(model::encode_expiry_key(static_cast<uint32_t>(oldest), {}), steady_micros());

@@ -58,6 +58,7 @@ struct UpkeepServices {
   AskTransaction ask_transaction = {};
   std::function<void()> lock_settled = {};
   std::function<std::chrono::milliseconds(std::string_view table)> index_lag = {};  // as in NodeOptions
+  std::function<bool(std::string_view table)> holds_expiry = {};                    // likewise
   // For global tables.
   LaneServices* lanes = nullptr;
   const storage::ChangeLog* changes = nullptr;

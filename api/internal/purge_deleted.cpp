@@ -53,6 +53,12 @@ void purge_documents(const TableView& tables, Effects& effects) {
     if (target && tables.find(target->capacity().table) == nullptr) effects.documents.push_back({id, std::nullopt});
     return true;
   });
+  for (const Kind kind : {Kind::kExport, Kind::kImport, Kind::kBulkPut}) {
+    tables.list_indexed({kind, DocumentIndex::kEnded}, "", [&](const std::string& name, const std::string&) {
+      effects.documents.push_back({{kind, name}, std::nullopt});
+      return true;
+    });
+  }
   // Without a table, this ends only the policies of streams and deleted tables that are gone.
   end_resource_policies(tables, model::Table(), effects.documents);
 }

@@ -14,7 +14,8 @@ extern const RecordOperation kPurgeDeleted;
 // `hidden_name` is the name under which a deleted table is kept. Its streams end at once. So do its partitions, unless something
 // may still need them; then the streams actor drops them later.
 TypedCall purge_table_call(std::string hidden_name);
-// Deletes the resource policies and scalable targets of tables and streams that are gone, so this comes last.
+// Deletes the resource policies and scalable targets of tables and streams that are gone, so this comes last. Also deletes the
+// records of finished exports, imports and bulk puts, and with them their tokens. Their files stay.
 TypedCall purge_documents_call();
 
 }  // namespace stator::api

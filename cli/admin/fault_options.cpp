@@ -39,7 +39,7 @@ model::Result<FaultCommand, Message> read_fault_command(const std::vector<std::s
   app.require_subcommand(1);
   app.footer("Examples:\n  stator fault add throttle --table Music --rate 0.2\n  stator fault clear");
   CLI::App* add = app.add_subcommand("add", "Add a fault");
-  add->add_option("kind", kind, "throttle, error, latency, unprocessed, conflict, index-lag or slow-status")
+  add->add_option("kind", kind, "throttle, error, latency, unprocessed, conflict, index-lag, slow-status or hold-expiry")
       ->required()
       ->type_name("KIND");
   add->add_option("--table", table, "Only requests to this table")->type_name("NAME");

@@ -120,12 +120,39 @@ ExportedCount export_to_folder(ServiceClient& client, const ExportCommand& comma
   return count;
 }
 
+int export_all_tables(ServiceClient& client, ExportCommand command) {
+  const auto tables = list_all_tables(client);
+  if (!tables) return print_error("export: " + tables.error());
+  if (tables->empty()) return print_error("export: the server has no tables");
+  // A refusal must not leave a folder that mixes two exports.
+  for (const std::string& table : *tables) {
+    for (const char* extension : {".jsonl", kExportedDefinitionExtension}) {
+      if (const auto checked = check_export_target(command.file + table + extension, command.force); !checked)
+        return print_error("export: " + checked.error());
+    }
+  }
+  std::string json;
+  api::json::Writer out(json);
+  out.begin_object().key("tables").begin_array();
+  for (const std::string& table : *tables) {
+    command.table = table;
+    const auto count = export_to_folder(client, command);
+    if (!count) return print_error("export: " + count.error());
+    out.begin_object().key("table").string(table).key("items").integer(*count).end_object();
+    if (!command.json)
+      std::puts(printable(table + ": " + imports::counted(*count, "item", "items") + " written to " + command.file).c_str());
+  }
+  out.end_array().end_object();
+  return command.json ? print_json(json) : 0;
+}
+
 }  // namespace
 
 int run_export(const ExportCommand& command) {
   const auto server = find_server(command.service);
   if (!server) return print_message(server.error());
   ServiceClient client(*server, Retries::kBulk);
+  if (command.table.empty()) return export_all_tables(client, command);
   const bool to_file = command.file != "-";
   std::error_code ignored;
   const bool to_folder = to_file && (command.file.ends_with('/') || std::filesystem::is_directory(command.file, ignored));

@@ -15,7 +15,7 @@ namespace stator::cli {
 inline constexpr char kExportedDefinitionExtension[] = ".table.json";
 
 struct ExportCommand {
-  std::string table;
+  std::string table;  // empty: all tables, into the folder `file`
   std::string file = "-";
   bool force = false;
   bool json = false;

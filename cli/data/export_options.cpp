@@ -1,5 +1,6 @@
 // The options of `stator export`.
 #include <CLI/CLI.hpp>
+#include <utility>
 
 #include "cli/data/export_command.h"
 #include "cli/options/parse_options.h"
@@ -11,7 +12,8 @@ model::Result<ExportCommand, Message> read_export_command(const std::vector<std:
   CLI::App app{"Write a table's items as DynamoDB JSON, which `stator import` reads back exactly"};
   app.name(std::string(program) + " export");
   std::string table_flag;
-  const CLI::Option* first = app.add_option("TABLE", command.table, "The table")->check(refuse_empty_value);
+  const CLI::Option* first =
+      app.add_option("TABLE", command.table, "The table, or only FOLDER/ for all tables")->check(refuse_empty_value);
   const CLI::Option* second =
       app.add_option("file", command.file, "A new file, or FOLDER/ for the definition too [standard output]")
           ->check(refuse_empty_value);
@@ -20,10 +22,11 @@ model::Result<ExportCommand, Message> read_export_command(const std::vector<std:
   add_output_option(app, command.json)->description("Format of the summary, which is printed if FILE is given [text]");
   add_service_options(app, command.service);
   app.footer(
-      "Examples:\n  stator export Music Music.jsonl\n  stator export Music seed/\n  stator export Music | gzip > Music.jsonl.gz");
+      "Examples:\n  stator export Music Music.jsonl\n  stator export seed/\n  stator export Music | gzip > Music.jsonl.gz");
   if (auto stopped = parse_options(app, arguments, "export: ")) return model::Failure(std::move(*stopped));
   if (table_flag.empty() ? first->count() == 0 : second->count() != 0)
     return usage_error("export: name one table, as in `stator export Music Music.jsonl`");
+  if (table_flag.empty() && second->count() == 0 && command.table.ends_with('/')) command.file = std::exchange(command.table, {});
   if (table_flag.empty()) return command;
   if (first->count() != 0) command.file = command.table;
   command.table = table_flag;

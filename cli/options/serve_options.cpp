@@ -11,13 +11,34 @@
 namespace stator::cli {
 namespace {
 
-model::Result<SettingFlags, Message> read_serve_flags(const std::vector<std::string>& arguments, std::string_view version) {
+struct ServeFlags : SettingFlags {
+  bool json = false;
+  bool exits_with_parent = false;
+};
+
+// Returns why --database-per-key cannot work with the other settings; empty if it can.
+std::string database_per_key_conflict(const ServeConfig& config) {
+  if (!config.in_memory || !config.dev) return "database-per-key is for tests: give in-memory and dev too";
+  // The shared port protects nothing, and the databases cannot share a file or an address.
+  const std::pair<const char*, bool> others[] = {{"auth", config.access.auth},
+                                                 {"tls-cert", !config.security.tls_cert.empty()},
+                                                 {"admin-token-file", !config.security.admin_token_file.empty()},
+                                                 {"audit-log", !config.access.audit_log.empty()},
+                                                 {"archive", !config.archive.empty()},
+                                                 {"region", !config.region.name.empty()}};
+  for (const auto& [name, is_set] : others) {
+    if (is_set) return std::string("database-per-key cannot be combined with ") + name + ": leave one of them out";
+  }
+  return {};
+}
+
+model::Result<ServeFlags, Message> read_serve_flags(const std::vector<std::string>& arguments, std::string_view version) {
   CLI::App app{"Stator: a DynamoDB-compatible, replicated database"};
   app.name("stator");
   app.set_version_flag("--version", "stator " + std::string(version));
   app.require_subcommand(1);
   CLI::App* serve = app.add_subcommand("serve", "Serve the DynamoDB API");
-  SettingFlags flags;
+  ServeFlags flags;
   std::map<std::string, std::string> texts;
   std::map<std::string, bool> switches;
   for (const Setting& setting : all_settings()) {
@@ -27,6 +48,9 @@ model::Result<SettingFlags, Message> read_serve_flags(const std::vector<std::str
   }
   serve->add_option("--config", flags.file, "TOML file with these settings as keys (STATOR_CONFIG)");
   serve->add_flag(kDetachFlag)->description("Run in the background, and return once the server is ready; `stator stop` stops it");
+  serve->add_flag("--exit-with-parent", flags.exits_with_parent,
+                  "Stop when the parent process ends, or closes the pipe on standard input");
+  add_output_option(*serve, flags.json)->description("Format of the addresses, which are printed when it is ready [text]");
   serve->add_option("--weaken", flags.weaken, "Protections to require no longer: auth, audit, encrypt-data, tls, cluster-tls")
       ->type_name("NAME,...")
       ->group(find_setting("auth")->heading);
@@ -54,7 +78,13 @@ model::Result<ServeConfig, Message> read_config(const std::vector<std::string>& 
                                                 std::string_view version) {
   const auto flags = read_serve_flags(arguments, version);
   if (!flags) return model::Failure(flags.error());
-  return resolve_config(*flags, environment);
+  auto config = resolve_config(*flags, environment);
+  if (!config) return config;
+  config->prints_json = flags->json;
+  config->exits_with_parent = flags->exits_with_parent;
+  if (std::string conflict = config->database_per_key ? database_per_key_conflict(*config) : ""; !conflict.empty())
+    return usage_error(std::move(conflict));
+  return config;
 }
 
 }  // namespace stator::cli

@@ -172,7 +172,8 @@ void HttpTransfer::start_request(const std::string& method, const std::string& t
 
   curl_->slist_free_all(std::exchange(request_headers_, nullptr));
   // Signatures cover the host and the target as they are written here, so libcurl must not normalize them.
-  add_header("Host: " + endpoint_.host_header());
+  if (std::ranges::count(headers, "Host", &HttpClient::Headers::value_type::first) == 0)
+    add_header("Host: " + endpoint_.host_header());
   set(CURLOPT_REQUEST_TARGET, target.c_str());
   for (const auto& [name, value] : headers) add_header(value.empty() ? name + ";" : name + ": " + value);
   // A name without a value removes libcurl's default. A large PUT keeps "Expect: 100-continue", so that a refusal is not lost

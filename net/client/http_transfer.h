@@ -1,6 +1,6 @@
 // HttpTransfer: one request at a time to one server, through libcurl, in steps that the caller bounds. The connection is kept
-// between requests. It uses no proxy and follows no redirect, so only the endpoint's host is ever called. Internal to
-// net/client/. One thread at a time, except for cancel().
+// between requests. It uses no proxy and follows no redirect, so only the endpoint's host is ever called. Most callers
+// want HttpClient instead. One thread at a time, except for cancel().
 #pragma once
 
 #include <array>
@@ -25,6 +25,7 @@ class HttpTransfer {
   ~HttpTransfer();
 
   // `body` must stay valid while the transfer is running. The endpoint's check, if it has one, may block until `deadline`.
+  // A header named "Host" replaces the endpoint's.
   void start(const std::string& method, const std::string& target, const HttpClient::Headers& headers, std::string_view body,
              TimePoint deadline);
   // Returns once the transfer has moved or ended. If it does neither before `deadline`, it fails.

@@ -16,8 +16,8 @@ namespace stator::net {
 namespace {
 
 // In the order of FaultKind.
-constexpr std::array<std::string_view, 7> kFaultKindNames{"throttle", "error",     "latency",    "unprocessed",
-                                                          "conflict", "index-lag", "slow-status"};
+constexpr std::array<std::string_view, 8> kFaultKindNames{"throttle", "error",     "latency",     "unprocessed",
+                                                          "conflict", "index-lag", "slow-status", "hold-expiry"};
 constexpr std::array<std::string_view, 7> kFaultMembers{"kind", "table", "operation", "rate", "seed", "delay_ms", "count"};
 
 std::string_view fault_kind_name(FaultKind kind) { return kFaultKindNames[static_cast<size_t>(kind)]; }
@@ -45,6 +45,7 @@ bool fault_applies(const Fault& fault, const api::Operation& operation) {
       return operation.is_transaction() || (fault.operation != nullptr && kind == api::OperationKind::kItem &&
                                             static_cast<const api::ItemOperation&>(operation).writes());
     case FaultKind::kIndexLag:
+    case FaultKind::kHoldExpiry:
       return false;
     case FaultKind::kSlowStatus:
       return changes_table_status(operation);
@@ -91,6 +92,8 @@ model::Result<Fault, std::string> read_fault(const api::json::Value& body) {
   fault.count = api::json::number_field(body, "count").value_or(0);
   if (has("count") && fault.count == 0) return wrong("the count must be at least 1");
   if (has("count") && fault.kind == FaultKind::kIndexLag) return wrong("index-lag delays all writes: leave out the count");
+  if (fault.kind == FaultKind::kHoldExpiry && (fault.rate != 1 || fault.count != 0))
+    return wrong("hold-expiry keeps all expired items: leave out the rate and the count");
   const uint64_t delay_ms = api::json::number_field(body, "delay_ms").value_or(0);
   if (std::string problem = fault_delay_problem(fault, delay_ms); !problem.empty()) return wrong(std::move(problem));
   fault.delay = std::chrono::milliseconds(delay_ms);
@@ -112,6 +115,7 @@ void write_fault(const Fault& fault, api::json::Writer& out) {
 std::string describe_fault(const Fault& fault) {
   const std::string table = fault.table.empty() ? "any table" : fault.table;
   if (fault.kind == FaultKind::kIndexLag) return fmt::format("global indexes of {} lag by {} ms", table, fault.delay.count());
+  if (fault.kind == FaultKind::kHoldExpiry) return "keep the expired items of " + table;
   std::string_view requests = "requests";
   if (fault.kind == FaultKind::kUnprocessed) requests = "batches";
   if (fault.kind == FaultKind::kConflict) requests = "transactions";

@@ -13,7 +13,7 @@
 
 namespace stator::net {
 
-enum class FaultKind : uint8_t { kThrottle, kError, kLatency, kUnprocessed, kConflict, kIndexLag, kSlowStatus };
+enum class FaultKind : uint8_t { kThrottle, kError, kLatency, kUnprocessed, kConflict, kIndexLag, kSlowStatus, kHoldExpiry };
 
 // A request has to be answered within the gateway's deadline of 5 s.
 inline constexpr std::chrono::milliseconds kFaultLatencyMax{4'000};

@@ -84,6 +84,12 @@ std::chrono::milliseconds FaultTable::index_lag(std::string_view table) const {
   return lag;
 }
 
+bool FaultTable::holds_expiry(std::string_view table) const {
+  const os::MutexLock lock(mutex_);
+  return std::ranges::any_of(active_,
+                             [&](const Active& one) { return one.fault.kind == FaultKind::kHoldExpiry && one.covers(table); });
+}
+
 api::Result<void> FaultTable::admit(const api::Request& request, std::span<const std::string_view> tables) const {
   const os::MutexLock lock(mutex_);
   return statuses_.admit(request, tables, std::chrono::steady_clock::now());

@@ -42,6 +42,7 @@ class FaultTable {
   FaultVerdict decide(const api::Operation& operation, std::span<const std::string_view> tables);
   // By how much the table's global indexes are to lag.
   std::chrono::milliseconds index_lag(std::string_view table) const;
+  bool holds_expiry(std::string_view table) const;
   // Fails if a table's transient status forbids the request.
   api::Result<void> admit(const api::Request& request, std::span<const std::string_view> tables) const;
   // Takes the result of an operation on tables: holds the status that a change reports, and shows it in descriptions.

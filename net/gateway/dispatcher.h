@@ -41,6 +41,9 @@ struct CallContext {
   // keys, tags and policies. Null: nobody authorizes.
   std::shared_ptr<const api::TableView> authorized_tables;
   std::shared_ptr<os::RequestTrace> trace;  // null if the node itself asks
+  // Both are 0 without --dev. They keep a transaction's token from counting after a reset.
+  uint64_t token_scope = 0;          // equal tokens of different scopes are unrelated
+  uint64_t tokens_since_micros = 0;  // the node disregards the tokens that it saw earlier
 };
 
 // Called exactly once, from any thread; must not be called while holding a lock that execute() takes.

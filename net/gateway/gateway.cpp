@@ -115,6 +115,8 @@ void Gateway::route(Exchange exchange) {
   // Hardly any path is looked at, as at the service: an endpoint may have one, and "is it there" is asked as GET /ping.
   if (request.method == Method::kPost) {
     if (request.header("x-amz-target")) return handle_call(std::move(exchange));
+    if (auto referral = refer_to_admin_port(request, options_.console.port))
+      return responder_.send(std::move(exchange), std::move(*referral));
     if (options_.guard != nullptr && is_sts_call(request)) {
       auto response = serve_sts_call(*options_.guard, request, parser_.region_of(request), responder_.ids(exchange.worker()));
       return responder_.send(std::move(exchange), std::move(response));

@@ -20,7 +20,9 @@ std::string url_of_other_port(const HttpRequest& request, uint16_t port) {
 std::optional<HttpResponse> refer_to_admin_port(const HttpRequest& request, uint16_t admin_port) {
   std::string_view path = request.target().substr(0, request.target().find('?'));
   if (path == "/console/") path.remove_suffix(1);
-  if (admin_port == 0 || (path != "/console" && path != "/metrics" && path != "/cluster")) return std::nullopt;
+  const bool is_admin_path = request.method == Method::kPost ? path == "/reset" || path == "/faults" || path == "/faults/clear"
+                                                             : path == "/console" || path == "/metrics" || path == "/cluster";
+  if (admin_port == 0 || !is_admin_path) return std::nullopt;
   HttpResponse response;
   response.status = 404;
   response.content_type = "text/plain";

@@ -4,6 +4,7 @@
 #include "server/init/sam_config.h"
 #include "server/init/serverless_service.h"
 #include "server/init/stack_tables.h"
+#include "server/init/terraform_tables.h"
 
 namespace stator::server {
 
@@ -17,6 +18,7 @@ std::optional<TableDefinitions> read_definition_file(const std::string& path, co
       stack.name = TemplateNode::of_text(name);
     return read_stack_tables(document, stack, context);
   }
+  if (is_terraform_json(document)) return read_terraform_tables(document, context);
   if (lists_tables(document)) return read_listed_tables(document, context);
   if (!is_serverless_service(document)) return std::nullopt;
   return read_serverless_tables(document, environment, context);

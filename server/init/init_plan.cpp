@@ -10,12 +10,14 @@
 
 #include "model/text.h"
 #include "server/init/definition_file.h"
+#include "server/init/file_kinds.h"
 #include "server/init/init_updates.h"
 #include "server/init/project_files.h"
 #include "server/init/serverless_service.h"
 #include "server/init/shared_ids.h"
 #include "server/init/stream_functions.h"
 #include "server/init/table_loader.h"
+#include "server/init/terraform_tables.h"
 #include "server/settings/aws_settings.h"
 
 namespace stator::server {
@@ -29,48 +31,6 @@ constexpr size_t kSearchEntriesMax = 100'000;
 constexpr size_t kSearchBytesMax = 256 * 1024 * 1024;  // of the files in subfolders
 constexpr size_t kPlannedTablesMax = 10'000;
 constexpr size_t kPlanWarningsMax = 100;
-
-bool has_extension(const InitPath& file, std::initializer_list<std::string_view> extensions) {
-  return std::ranges::count(extensions, model::lower_case(file.extension().string())) != 0;
-}
-
-// The table that a data file is named after; empty if it has no extension of one.
-std::string table_of_data_file(InitPath file) {
-  if (has_extension(file, {".gz", ".zst"})) file.replace_extension();
-  return has_extension(file, {".json", ".jsonl", ".ndjson", ".csv", ".tsv", ".ion"}) ? file.stem().string() : "";
-}
-
-// The same for a file that may have items in a form that cannot be read, such as orders.xlsx or orders.csv.txt.
-std::string table_of_unreadable_file(InitPath file) {
-  const bool is_known = has_extension(
-      file, {".txt", ".xls", ".xlsx", ".ods", ".numbers", ".parquet", ".yaml", ".yml", ".xml", ".zip", ".7z", ".xz", ".bz2"});
-  const std::string inner = table_of_data_file(file.replace_extension());
-  return !inner.empty() ? inner : is_known ? file.filename().string() : "";
-}
-
-// JSON files that most projects have, and that need no warning.
-bool is_tool_file(const InitPath& file) {
-  const std::string name = file.filename().string();
-  const auto begins = [&](std::string_view start) { return name.starts_with(start); };
-  const auto starts = {"package", "tsconfig", "jsconfig", "cdk.", "composer.", "env.", "serverless", "cloudformation-template-"};
-  return name.ends_with(".json") && std::ranges::any_of(starts, begins);
-}
-
-// Whether a JSON file is one object, and not a tool's wrapper around items. Projects have many such files.
-bool is_single_json_object(std::string_view text) {
-  const auto has = [&](std::string_view word) { return text.find(word) != std::string_view::npos; };
-  return text.starts_with('{') && !has("\n{") && !has("\"Items\"") && !has("\"items\"") && !has("\"PutRequest\"");
-}
-
-// The same for names that differ only in case or in a plural's s.
-std::string loose_table_name(const std::string& name) {
-  return model::lower_case(name.substr(0, name.size() - (name.ends_with('s') ? 1 : 0)));
-}
-
-// The file that `sam` or `serverless` deploys unless it is told otherwise.
-bool is_default_template(const InitPath& file) {
-  return (file.stem() == "template" || file.stem() == "serverless") && has_extension(file, {".yaml", ".yml"});
-}
 
 std::string first_few(const std::vector<std::string>& names) {
   constexpr size_t kShown = 10;
@@ -135,6 +95,7 @@ class InitPlanner {
     for (const std::string_view path : model::split(config_.path, '\n')) {
       if (PlanResult read = read_path(std::string(path)); !read) return model::Failure(read.error());
     }
+    read_terraform_files();
     if (PlanResult chosen = choose_tables(); !chosen) return model::Failure(chosen.error());
     if (plan_.tables.empty()) {
       const std::string causes =
@@ -161,12 +122,36 @@ class InitPlanner {
     plan_.warnings.push_back(plan_.warnings.size() < kPlanWarningsMax ? std::move(text) : "further warnings are left out");
   }
 
+  imports::Result<std::optional<std::string>> read_text(const std::string& path) {
+    plan_.inputs.add(path);
+    return read_project_text(path);
+  }
+
+  // A project may define its tables for tests beside Terraform's, so files that were not named are the last resort.
+  void read_terraform_files() {
+    const bool has_tables = table_count_ != 0;
+    const auto is_state = [](const InitPath& file) { return has_extension(file, {".tfstate"}); };
+    if (!std::ranges::all_of(terraform_json_, is_state)) std::erase_if(terraform_json_, is_state);
+    for (const InitPath& file : terraform_json_) {
+      if (std::ranges::count(sources_, file.string(), &DefinitionSource::file) != 0) continue;
+      if (has_tables) warn(file.string() + " is skipped, since other files define tables: name it with --init to read it");
+      if (has_tables || !read_source(file, Mention::kTable)) continue;
+      const auto is_beside = [&](const InitPath& other) { return other.parent_path() == file.parent_path(); };
+      std::ranges::copy_if(far_files_, std::back_inserter(near_files_), is_beside);
+      std::erase_if(far_files_, is_beside);
+    }
+    if (!terraform_source_.empty() && !has_read_terraform_) warn(terraform_advice(terraform_source_));
+  }
+
   PlanResult read_path(const std::string& given) {
     const InitPath path = InitPath(given).lexically_normal();
     std::error_code error;
     const auto status = std::filesystem::status(path, error);
     if (error) return model::Failure(given + ": " + error.message());
     if (std::filesystem::is_directory(status)) return search(path.has_filename() ? path : path.parent_path(), 0, {});
+    if (has_extension(path, {".tf", ".tofu", ".tfplan"}) || path.filename() == "tfplan")
+      return model::Failure(terraform_advice(path));
+    plan_.inputs.add(path.parent_path() / ".");
     read_source(path, Mention::kTable);
     if (const auto beside = list_project_folder(path.parent_path() / ".", kSearchEntriesMax))
       sibling_files_.insert(beside->files.begin(), beside->files.end());
@@ -177,7 +162,7 @@ class InitPlanner {
 
   // Returns whether the file has tables, or an error about them.
   bool read_source(const InitPath& file, Mention mention, const CdkStack& stack = {}) {
-    TemplateContext context(config_, read_project_text);
+    TemplateContext context(config_, [this](const std::string& path) { return read_text(path); });
     auto tables = read_definition_file(file.string(), stack.name, environment_, context);
     DefinitionSource& source = sources_.emplace_back();
     source.file = file.string();
@@ -186,6 +171,7 @@ class InitPlanner {
     source.warnings = context.warnings();
     source.foreign_functions = std::move(context.foreign_functions());
     const bool is_broken = context.load(source.file).is_unresolved();
+    has_read_terraform_ = has_read_terraform_ || is_terraform_json(context.load(source.file));
     source.is_definition = tables && !is_broken;
     source.is_service = source.is_definition && file.stem() == "serverless" && is_serverless_service(context.load(source.file));
     if (tables && *tables) {
@@ -207,19 +193,20 @@ class InitPlanner {
 
   // Looks for words first, so that unrelated files are never parsed.
   Mention inspect(const InitPath& file, int depth) {
-    const bool is_terraform = has_extension(file, {".tf"});
-    if (!is_terraform && !has_extension(file, {".json", ".yaml", ".yml", ".template"})) return Mention::kNone;
+    const bool is_terraform = has_extension(file, {".tf", ".tofu"});
+    if (!is_terraform && !has_extension(file, {".json", ".yaml", ".yml", ".template", ".tfstate"})) return Mention::kNone;
     std::error_code error;
     const auto size = std::filesystem::file_size(file, error);
     if (!error && size <= kTemplateBytesMax && depth > 0) bytes_ += size;
-    const auto text = read_project_text(file.string());
+    const auto text = read_text(file.string());
     if (text && *text && !is_terraform) {
-      const Mention mention = mention_in(file, **text);
+      const bool of_terraform = mentions_terraform_json(**text);
+      if (of_terraform) terraform_json_.push_back(file);
+      const Mention mention = of_terraform ? Mention::kNone : mention_in(file, **text);
       if (mention != Mention::kTable && is_single_json_object(**text)) single_objects_.insert(file.string());
       return mention;
     }
-    if (text && *text && (*text)->find("\"aws_dynamodb_table\"") != std::string::npos)
-      warn(file.string() + " is skipped, since Terraform's files are not read: give --init the output of describe-table");
+    if (text && *text && terraform_source_.empty() && may_declare_terraform_table(**text)) terraform_source_ = file;
     if (text && *text) return Mention::kNone;
     // A template in an unknown encoding still has its keywords in ASCII.
     if (!text && !error && size <= kTemplateBytesMax && mentions_table_type(read_text_file(file.string()).value_or("")))
@@ -231,6 +218,7 @@ class InitPlanner {
 
   // `above`: the folder further up that defines tables, if there is one. Then this folder's definitions are only named.
   PlanResult search(const InitPath& folder, int depth, const InitPath& above) {
+    plan_.inputs.add(folder);
     const auto listed = list_project_folder(folder, kSearchEntriesMax);
     if (!listed && depth == 0) return model::Failure(listed.error());
     if (!listed) return warn(listed.error() + "; the folder is skipped"), PlanResult();
@@ -260,6 +248,7 @@ class InitPlanner {
       std::error_code ignored;
       if (file.stem() == "serverless" && has_extension(file, {".ts", ".js", ".mjs", ".cjs"})) {
         const InitPath packaged = (folder / ".serverless/cloudformation-template-update-stack.json").lexically_normal();
+        plan_.inputs.add(packaged);
         if (!std::filesystem::exists(packaged, ignored))
           warn(file.string() + " is a program, which is not run: run `serverless package` first");
         if (std::filesystem::exists(packaged, ignored)) file = packaged;
@@ -286,6 +275,7 @@ class InitPlanner {
   }
 
   model::Result<bool, std::string> read_cloud_assembly(const InitPath& folder, const InitPath& above) {
+    plan_.inputs.add(folder / "manifest.json");  // every `cdk synth` writes it
     const std::vector<CdkStack> stacks = list_cdk_stacks(folder);
     std::vector<std::string> names;
     for (const CdkStack& stack : stacks) {
@@ -414,6 +404,7 @@ class InitPlanner {
   void assign_seeds() {
     for (InitTable& planned : plan_.tables) {
       for (const std::string& file : planned.definition.seed_files) {
+        plan_.inputs.add(file);
         included_.insert(file);
         parts_.insert(file);
         if (std::error_code ignored; !table_of_data_file(file).empty() && std::filesystem::is_regular_file(file, ignored)) {
@@ -475,7 +466,9 @@ class InitPlanner {
   DataFileNames all_names_;
   std::map<InitPath, DataFileNames> names_in_folder_;
   std::set<std::string> used_parameters_;
-  bool used_stage_ = false;
+  std::vector<InitPath> terraform_json_;
+  InitPath terraform_source_;  // the first that may lead to a table
+  bool used_stage_ = false, has_read_terraform_ = false;
   size_t entries_ = 0, bytes_ = 0, table_count_ = 0;
 };
 

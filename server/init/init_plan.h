@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "model/result.h"
+#include "server/init/file_versions.h"
 #include "server/init/table_definitions.h"
 #include "server/settings/config.h"
 
@@ -22,6 +23,7 @@ struct InitPlan {
   std::vector<api::Trigger> triggers;
   std::vector<std::string> warnings;                          // about whatever concerns a table and is not used
   std::multimap<std::string, std::string> unbound_functions;  // the warning about each, by the name that its trigger would have
+  FileVersions inputs = {};                                   // the files and folders that decided the plan
 };
 
 // Data files are not checked. An error begins with the file and, if known, the line.

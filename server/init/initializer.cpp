@@ -198,7 +198,8 @@ InitResult complete_table(client::ClusterApi& api, const InitTable& planned, con
     if (!untouched) return model::Failure(untouched.error());
     if (!*untouched) return abandon_table(api, table.name, arn, target);
   }
-  const auto items = load_data_files(api, planned, *description, target.stop);
+  const auto items =
+      load_data_files(api, planned, *description, target.stop, target.before_load ? target.before_load(planned) : nullptr);
   if (!items) return model::Failure(items.error());
   for (const auto& [operation, request] :
        {std::pair{"UpdateTimeToLive", &table.time_to_live}, {"UpdateContinuousBackups", &table.recovery}}) {
@@ -312,8 +313,12 @@ InitResult delete_all_triggers(client::ClusterApi& api) {
 }  // namespace
 
 InitResult apply_init_plan(const InitPlan& plan, const InitTarget& target) {
-  const InitResult tables = for_each_table(plan.tables.size(), target, [&](client::ClusterApi& api, size_t index) {
-    return initialize_table(api, plan.tables[index], target);
+  std::vector<const InitTable*> wanted;
+  for (const InitTable& planned : plan.tables) {
+    if (!target.kept.contains(planned.definition.name)) wanted.push_back(&planned);
+  }
+  const InitResult tables = for_each_table(wanted.size(), target, [&](client::ClusterApi& api, size_t index) {
+    return initialize_table(api, *wanted[index], target);
   });
   return !tables || plan.triggers.empty() ? tables : set_up_triggers(*target.connect(target.stop), plan.triggers, target);
 }
@@ -332,6 +337,7 @@ InitResult delete_all_tables(const InitTarget& target, const std::vector<std::st
   for (const std::string& name : unlisted) {
     if (std::ranges::find(*names, name) == names->end()) names->push_back(name);
   }
+  std::erase_if(*names, [&](const std::string& name) { return target.kept.contains(name); });
   const InitResult deleted = for_each_table(names->size(), target, [&](client::ClusterApi& own, size_t index) {
     return delete_one_table(own, (*names)[index], target);
   });

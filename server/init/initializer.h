@@ -6,6 +6,8 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -14,6 +16,7 @@
 #include "model/result.h"
 #include "model/server_tags.h"
 #include "server/init/init_plan.h"
+#include "server/init/table_loader.h"
 
 namespace stator::server {
 
@@ -37,8 +40,10 @@ struct InitTarget {
   bool serves_after_failure = false;
   std::string_view loading_tag = model::kLoadingTag;  // clients may not set this one
   std::string region = "us-east-1";
-  std::chrono::seconds index_timeout{60};  // how long the build of a new index is waited for
-  bool warns_of_trigger_updates = true;    // whoever restarts a node does not expect them
+  std::chrono::seconds index_timeout{60};                            // how long the build of a new index is waited for
+  bool warns_of_trigger_updates = true;                              // whoever restarts a node does not expect them
+  std::set<std::string> kept = {};                                   // tables that are neither deleted nor initialized
+  std::function<SeedTaker(const InitTable&)> before_load = nullptr;  // called from several threads
 };
 
 // Creates and fills the plan's tables that do not exist, adds to the others what they lack, and then sets up the triggers.

@@ -270,6 +270,11 @@ bool is_workbench_model(const TemplateNode& document) {
   return tables.is_list() && !tables.elements.empty() && tables.elements[0]["KeyAttributes"].is_map();
 }
 
+// The configurations of jest-dynamodb and jest-dynalite have their requests in a field.
+const TemplateNode& unwrapped_tables(const TemplateNode& document) {
+  return document["tables"].is_list() ? document["tables"] : document;
+}
+
 }  // namespace
 
 std::string request_json(const TemplateNode& request) {
@@ -299,7 +304,8 @@ void rename_table(TableDefinition& table, const std::string& name) {
 }
 
 bool lists_tables(const TemplateNode& document) {
-  const TemplateNode& first = document.is_list() && !document.elements.empty() ? document.elements[0] : document;
+  const TemplateNode& list = unwrapped_tables(document);
+  const TemplateNode& first = list.is_list() && !list.elements.empty() ? list.elements[0] : list;
   // The AWS CLI takes a table's indexes from a file too, and they have keys as well.
   if (first["IndexName"].is_text() && first["TableName"].is_null()) return false;
   const TemplateNode& keys = listed_table(first)["KeySchema"];
@@ -308,7 +314,7 @@ bool lists_tables(const TemplateNode& document) {
 
 TableDefinitions read_listed_tables(const TemplateNode& document, TemplateContext& context) {
   const bool is_model = is_workbench_model(document);
-  const TemplateNode& list = is_model ? document["DataModel"] : document;
+  const TemplateNode& list = is_model ? document["DataModel"] : unwrapped_tables(document);
   std::vector<TableDefinition> tables;
   for (const TemplateNode& entry : list.is_list() ? std::span(list.elements) : std::span(&list, 1)) {
     const TemplateNode& properties = listed_table(entry);

@@ -16,8 +16,10 @@
 #include "archive/import_file.h"
 #include "client/batch_writer.h"
 #include "client/pager.h"
+#include "model/expiry.h"
 #include "model/key.h"
 #include "monitoring/log.h"
+#include "os/wall_clock.h"
 #include "server/init/import_files.h"
 #include "server/output/terminal.h"
 
@@ -42,10 +44,15 @@ api::Result<void> check_loaded(const model::Table& table, const std::string& bod
   return key ? api::Result<void>() : api::Failure(key.error());
 }
 
+// Nothing if time to live will never delete the item.
+std::optional<uint32_t> seed_expiry(const InitTable& planned, const imports::Record& record) {
+  const std::string& attribute = planned.definition.time_to_live["TimeToLiveSpecification"]["AttributeName"].text;
+  const auto expiry = model::expiry_seconds({attribute, !attribute.empty(), {}}, record.item);
+  return expiry && *expiry + model::kExpiredSecondsMax > os::system_clock_micros() / 1'000'000 ? expiry : std::nullopt;
+}
+
 imports::Result<void> write_loaded(client::ClusterApi& api, client::BatchWriter& writer,
-                                   std::span<const imports::Record> records) {
-  std::vector<client::BatchWriter::Entry> batch;
-  for (const imports::Record& record : records) batch.push_back(writer.entry_of(record));
+                                   std::vector<client::BatchWriter::Entry> batch) {
   imports::Result<void> result;
   writer.write(api, std::move(batch), [&](const client::BatchWriter::Entry& entry, const api::ServiceError& error) {
     result = imports::problem(entry.line, error.message);
@@ -147,11 +154,13 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
   auto source = imports::open_items(content->text, format_of_data_file(content->text, file), options);
   if (!source) return model::Failure(source.error());
   std::vector<imports::Record> batch;
-  uint64_t count = 0;
+  uint64_t count = 0, expired = 0;
+  const model::Stamp now{os::system_clock_micros()};
   for (imports::Record record;;) {
     if (stop_.stop_requested()) return imports::problem(0, "the server is stopping");
     const auto more = (*source)->next(record);
     if (!more) return model::Failure(more.error());
+    if (const auto expiry = seed_expiry(planned_, record); *more && expiry && model::has_expired(*expiry, now)) ++expired;
     if (*more) repeated_.add(record, file);
     if (*more) batch.push_back(std::exchange(record, {}));
     if (batch.size() == client::BatchWriter::kItemsMax || (!*more && !batch.empty())) {
@@ -161,6 +170,9 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
     }
     if (!*more) break;
   }
+  if (expired != 0)
+    note_(spdlog::level::warn, file + ": " + imports::counted(expired, "item has", "items have") +
+                                   " expired, and will be deleted in about a second; the fault hold-expiry prevents that");
   imports::ReadSummary summary = (*source)->summary();
   if (!summary.notes.empty() && summary.notes.back().starts_with("Column ")) summary.notes.back() += kTextColumnAdvice;
   for (const std::string& text : summary.notes) note_(spdlog::level::info, file + ": " + text);
@@ -278,10 +290,16 @@ model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, con
 }
 
 model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const InitTable& planned,
-                                                     const client::TableDescription& description, const std::stop_token& stop) {
+                                                     const client::TableDescription& description, const std::stop_token& stop,
+                                                     const SeedTaker& take) {
   client::BatchWriter writer(planned.definition.name, description.keys);
   const auto counts = BatchReader(planned, description, stop).read([&](std::span<const imports::Record> batch) {
-    return write_loaded(api, writer, batch);
+    std::vector<client::BatchWriter::Entry> entries;
+    for (const imports::Record& record : batch) {
+      entries.push_back(writer.entry_of(record));
+      if (take) take(entries.back(), seed_expiry(planned, record));
+    }
+    return write_loaded(api, writer, std::move(entries));
   });
   if (!counts) return model::Failure(counts.error());
   return std::accumulate(counts->begin(), counts->end(), uint64_t{0});

@@ -2,10 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
+#include "client/batch_writer.h"
 #include "client/cluster_api.h"
 #include "client/table_description.h"
 #include "model/result.h"
@@ -13,13 +16,17 @@
 
 namespace stator::server {
 
+// Gets each record that is loaded, and the time in seconds at which its time to live will delete it.
+using SeedTaker = std::function<void(const client::BatchWriter::Entry& entry, std::optional<uint32_t> expiry)>;
+
 // Returns the number of items. Stops at the first one that cannot be read or written; the error names its file and line.
 model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const InitTable& planned,
-                                                     const client::TableDescription& description, const std::stop_token& stop);
+                                                     const client::TableDescription& description, const std::stop_token& stop,
+                                                     const SeedTaker& take = nullptr);
 
 struct DataFileRemarks {
   std::vector<std::string> notes;     // conversions and skipped rows
-  std::vector<std::string> warnings;  // doubtful encodings and repeated keys
+  std::vector<std::string> warnings;  // doubtful encodings, repeated keys and expired items
 };
 
 // Fails where loading the table's files would, but writes nothing. Returns the number of items in each file.

@@ -10,6 +10,8 @@ namespace stator::server {
 
 // The last line, which `stator serve --detach` waits for.
 inline constexpr char kBannerEnd[] = "Ctrl-C stops it.\n";
+// How the only line of `-o json` begins.
+inline constexpr char kJsonBannerStart[] = R"({"endpoint":)";
 
 void print_banner(const ServeConfig& config, bool auth, std::string_view version, uint16_t port, uint16_t admin_port);
 

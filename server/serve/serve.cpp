@@ -356,6 +356,7 @@ class ServerProcess {
     if (plan_.in_place) options.home = &home_;
     keep_free_memory_longer(plan_input_.resources.memory_bytes);
     options.index_lag = tests_.index_lag();
+    options.holds_expiry = tests_.holds_expiry();
     options.state_changed = [this](std::shared_ptr<const cluster::ClusterState> state) {
       regions_.state_changed(state);
       tests_.state_changed(state);
@@ -430,7 +431,7 @@ class ServerProcess {
     home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
     running_ = node_.get();
     disk_->set_waiting(config_.cluster && config_.disk_reserve_mib != 0);
-    console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required()});
+    console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required(), config_.in_memory});
     publish_ports(config_, api_->port(), *admin_, instance_);
     record_.add_addresses(local_url(config_, api_->port()), local_url(config_, admin_->port()), instance_);
     serving_ = node_.get();  // last, so that commands recognize a node as soon as it is ready
@@ -493,8 +494,7 @@ int serve(const ServeConfig& config, std::string_view version) {
   raise_descriptor_limit();
   start_logging(config.log_level);
   const auto tests = TestServices::open(config);
-  if (!tests) return print_error(tests.error());
-  return ServerProcess(config, version, **tests).run();
+  return tests ? ServerProcess(config, version, **tests).run() : print_error(tests.error());
 }
 
 }  // namespace stator::server

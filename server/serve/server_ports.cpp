@@ -66,7 +66,7 @@ model::Result<std::unique_ptr<net::AdminServer>, std::string> start_admin_port(c
 }
 
 model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(const ServeConfig& config, const ResourcePlan& plan,
-                                                                            net::Gateway& gateway,
+                                                                            net::HttpHandler& gateway,
                                                                             const std::shared_ptr<net::TlsCredentials>& tls,
                                                                             const std::shared_ptr<os::MemoryBudget>& memory) {
   net::HttpLimits limits;

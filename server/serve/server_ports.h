@@ -21,7 +21,7 @@ model::Result<std::unique_ptr<net::AdminServer>, std::string> start_admin_port(c
 
 // A node of a cluster has told others its port already, so it takes no other.
 model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(const ServeConfig& config, const ResourcePlan& plan,
-                                                                            net::Gateway& gateway,
+                                                                            net::HttpHandler& gateway,
                                                                             const std::shared_ptr<net::TlsCredentials>& tls,
                                                                             const std::shared_ptr<os::MemoryBudget>& memory);
 

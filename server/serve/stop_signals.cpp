@@ -1,6 +1,7 @@
 // The signals stay blocked, and sigtimedwait() takes them.
 #include "server/serve/stop_signals.h"
 
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <termios.h>
@@ -8,6 +9,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <thread>
 
 namespace stator::server {
 namespace {
@@ -34,6 +36,12 @@ bool lost_its_terminal() {
   return !ignores_hangup && tcgetattr(STDERR_FILENO, &settings) != 0 && errno == EIO;
 }
 
+// Only waits if `descriptor` is negative or an ordinary file.
+bool other_end_closes(int descriptor, int timeout_ms) {
+  pollfd watched{descriptor, 0, 0};
+  return ::poll(&watched, 1, timeout_ms) > 0;
+}
+
 }  // namespace
 
 void block_stop_signals() {
@@ -56,6 +64,21 @@ int wait_for_server_stop(const std::function<void()>& reload) {
   int number = 0;
   while (sigwait(&signals, &number) == 0 && number == SIGHUP && !lost_its_terminal()) reload();
   return number;
+}
+
+// PR_SET_PDEATHSIG would end the server with the thread that started it. The pipe is for owners that are not processes, such as
+// the worker threads of Node.js.
+void stop_when_parent_ends() {
+  constexpr int kParentPollMs = 200;
+  block_stop_signals();
+  const pid_t parent = ::getppid();
+  // CI jobs inherit an input that is already closed. If nobody reads the output either, the parent has ended before this call.
+  const bool ignores_input = other_end_closes(STDIN_FILENO, 0) && !other_end_closes(STDOUT_FILENO, 0);
+  std::thread([parent, input = ignores_input ? -1 : STDIN_FILENO] {
+    while (::getppid() == parent && !other_end_closes(input, kParentPollMs)) {
+    }
+    ::kill(::getpid(), SIGTERM);
+  }).detach();
 }
 
 }  // namespace stator::server

@@ -19,4 +19,7 @@ bool server_stop_signal_came(std::chrono::milliseconds timeout);
 // Calls `reload` for each SIGHUP, and returns the first other signal. Returns SIGHUP if the log's terminal was closed.
 int wait_for_server_stop(const std::function<void()>& reload);
 
+// Blocks the signals, and starts a thread that sends this process SIGTERM when its parent ends or closes its standard input.
+void stop_when_parent_ends();
+
 }  // namespace stator::server

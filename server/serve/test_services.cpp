@@ -4,16 +4,22 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "api/internal/groups_table.h"
 #include "api/internal/requirements.h"
+#include "api/internal/space_settings.h"
 #include "api/json_fields.h"
 #include "client/node_api.h"
+#include "cluster/load/partition_limits.h"
 #include "cluster/metadata/cluster_state.h"
 #include "cluster/metadata/state_view.h"
 #include "monitoring/log.h"
+#include "os/retry.h"
+#include "os/wall_clock.h"
 #include "server/init/init_updates.h"
 #include "server/init/initializer.h"
 #include "server/init/table_loader.h"
 #include "server/output/terminal.h"
+#include "server/serve/init_warnings.h"
 #include "server/settings/aws_settings.h"
 
 namespace stator::server {
@@ -21,6 +27,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kLoadPoll{10};
 constexpr std::chrono::milliseconds kTransientStatusDelay{2'000};  // of --delay-transient-statuses
+constexpr std::chrono::seconds kTransferTimeout{5};
+// After a load or a reset, so that each test has the same time to read expired items or to add the fault that holds them.
+constexpr std::chrono::seconds kExpiryPause{1};
 
 net::AdminReply refusal_reply(uint16_t status, std::string_view why) { return {status, net::admin_error(status, why).body}; }
 
@@ -51,6 +60,19 @@ class InitLogger final : public InitObserver {
 bool is_being_filled(const model::Table& table) { return table.restore && !table.hidden(); }
 bool is_kept_after_deletion(const model::Table& table) { return table.deleted != model::Stamp{}; }
 
+bool has_running_transfer(const cluster::ClusterState* state) {
+  using Kind = model::DocumentKind;
+  if (state == nullptr) return false;
+  bool found = false;
+  for (const Kind kind : {Kind::kExport, Kind::kImport, Kind::kBulkPut}) {
+    state->documents.list_indexed({kind, api::DocumentIndex::kOpen}, "", [&](const std::string&, const std::string&) {
+      found = true;
+      return false;
+    });
+  }
+  return found;
+}
+
 client::Connect connect_in_process(net::Dispatcher& node) {
   return [&node](std::stop_token stop) { return std::make_unique<client::NodeApi>(node, std::move(stop)); };
 }
@@ -61,6 +83,9 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
     : dev_(config.dev),
       delays_statuses_(config.delay_transient_statuses),
       in_cluster_(config.cluster.has_value()),
+      undoes_changes_(config.dev && config.in_memory && config.region.name.empty()),
+      throttling_(config.throttling),
+      stream_retention_micros_(uint64_t{config.stream_retention_s} * 1'000'000),
       node_name_(loading_name(config)),
       init_(config.init),
       trigger_hosts_(config.trigger_hosts),
@@ -68,7 +93,11 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
       plan_error_(std::move(plan_error)),
       had_data_(had_data),
       init_is_optional_(environment_variable(kInitIsOptionalVariable)),
-      faults_(delays_statuses_ ? kTransientStatusDelay : std::chrono::milliseconds()) {}
+      faults_(delays_statuses_ ? kTransientStatusDelay : std::chrono::milliseconds()),
+      warnings_(dev_ ? std::make_shared<InitWarnings>() : nullptr) {
+  if (warnings_) spdlog::default_logger()->sinks().push_back(warnings_);  // no other thread logs yet
+  for (const std::string& warning : plan_.warnings) spdlog::warn("init: {}", printable(warning));
+}
 
 model::Result<std::unique_ptr<TestServices>, std::string> TestServices::open(const ServeConfig& config) {
   auto plan = config.init.path.empty() ? InitPlan() : read_init_plan(config.init, environment_variable);
@@ -76,7 +105,6 @@ model::Result<std::unique_ptr<TestServices>, std::string> TestServices::open(con
   if (!plan && !had_data && !config.cluster && !environment_variable(kInitIsOptionalVariable))
     return model::Failure("init: " + plan.error());
   if (!plan) return std::unique_ptr<TestServices>(new TestServices(config, {}, plan.error(), had_data));
-  for (const std::string& warning : plan->warnings) spdlog::warn("init: {}", printable(warning));
   return std::unique_ptr<TestServices>(new TestServices(config, std::move(*plan), {}, had_data));
 }
 
@@ -100,6 +128,11 @@ net::AdminRoutes TestServices::routes(bool auth) {
   return {command("/reset", [this](const std::string&, net::AdminDone done) { reset(std::move(done)); }),
           command("/faults", [this](const std::string& body, const net::AdminDone& done) { done(add_fault(body)); }),
           command("/faults/clear", [this](const std::string& body, const net::AdminDone& done) { done(clear_faults(body)); }),
+          // The warnings may quote the keys of items.
+          net::get_route("/dev", net::AdminCaller::kKeyReader,
+                         [=, this](const net::HttpRequest&) {
+                           return dev_ ? net::admin_json(200, dev_json()) : net::admin_error(403, kNeedsDev);
+                         }),
           net::get_route("/faults", net::AdminCaller::kObserver, [=, this](const net::HttpRequest&) {
             return dev_ ? net::admin_json(200, faults_.json()) : net::admin_error(403, kNeedsDev);
           })};
@@ -110,30 +143,49 @@ std::function<std::chrono::milliseconds(std::string_view)> TestServices::index_l
   return [this](std::string_view table) { return faults_.index_lag(table); };
 }
 
+std::function<bool(std::string_view)> TestServices::holds_expiry() {
+  if (!dev_) return nullptr;
+  return [this](std::string_view table) {
+    return busy_ || std::chrono::steady_clock::now() < expiry_resumes_.load() || faults_.holds_expiry(table);
+  };
+}
+
+void TestServices::end_work() {
+  expiry_resumes_ = std::chrono::steady_clock::now() + kExpiryPause;
+  busy_ = false;
+}
+
 void TestServices::state_changed(std::shared_ptr<const cluster::ClusterState> state) {
-  if (!dev_) return;
-  const os::MutexLock lock(state_mutex_);
-  state_ = std::move(state);
+  if (dev_) changes_.state_changed(std::move(state));
 }
 
 bool TestServices::may_need_auth() const {
-  const os::MutexLock lock(state_mutex_);
-  return !state_ || api::find_requirements(cluster::StateView(*state_)).required.is_strongest(model::Protection::kAuth);
+  const auto state = changes_.state();
+  return !state || api::find_requirements(cluster::StateView(*state)).required.is_strongest(model::Protection::kAuth);
 }
 
 bool TestServices::lacks_table(const std::string& name) const {
-  const os::MutexLock lock(state_mutex_);
-  return state_ && state_->tables.find(name) == nullptr;
+  const auto state = changes_.state();
+  return state && state->tables.find(name) == nullptr;
 }
 
 std::vector<std::string> TestServices::names_of_tables(bool (*is_wanted)(const model::Table&)) const {
   std::vector<std::string> names;
-  const os::MutexLock lock(state_mutex_);
-  if (!state_) return names;
-  for (const auto& [name, table] : state_->tables) {
+  const auto state = changes_.state();
+  if (!state) return names;
+  for (const auto& [name, table] : state->tables) {
     if (is_wanted(table)) names.push_back(name);
   }
   return names;
+}
+
+std::string TestServices::dev_json() const {
+  std::string text;
+  api::json::Writer out(text);
+  out.begin_object().key("writes").integer(changes_.writes()).key("warnings").begin_array();
+  for (const std::string& warning : warnings_->texts()) out.string(printable(warning));
+  out.end_array().end_object();
+  return text;
 }
 
 net::AdminReply TestServices::add_fault(const std::string& body) {
@@ -144,6 +196,7 @@ net::AdminReply TestServices::add_fault(const std::string& body) {
   if (!fault) return refusal_reply(400, fault.error());
   const auto id = faults_.add(*fault);
   if (!id) return refusal_reply(409, fmt::format("There are {} faults already: clear some", net::kFaultsMax));
+  if (fault->kind == net::FaultKind::kIndexLag) changes_.give_up(fault->table);  // its indexes could lag into the next test
   spdlog::warn("fault added id={} fault=\"{}\"", *id, net::describe_fault(*fault));
   std::string text;
   api::json::Writer out(text);
@@ -174,37 +227,79 @@ void TestServices::reset(net::AdminDone done) {
   if (busy_.exchange(true)) return done(refusal_reply(409, "Another reset is running"));
   worker_ = std::jthread([this, node = node_, done = std::move(done)](const std::stop_token& stop) {
     net::AdminReply reply = run_reset(*node, stop);
-    busy_ = false;
+    if (reply.status == 500) changes_.give_up({});  // tables may be loaded halfway
+    end_work();
     done(std::move(reply));
   });
 }
 
-net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_token& stop) {
-  // The files may have changed since the start. A table is deleted only if it can be created and filled again.
-  auto plan = init_.path.empty() ? InitPlan() : read_init_plan(init_, environment_variable);
-  if (plan) {
-    for (const std::string& warning : plan->warnings) {
-      if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", printable(warning));
+model::Result<std::set<std::string>, std::string> TestServices::refresh_plan(const std::stop_token& stop) {
+  if (!init_.path.empty() && (plan_.tables.empty() || plan_.inputs.may_have_changed())) {
+    auto plan = read_init_plan(init_, environment_variable);
+    if (plan) {
+      for (const std::string& warning : plan->warnings) {
+        if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", printable(warning));
+      }
+      plan_ = std::move(*plan);
+    } else if (!plan_.tables.empty() && init_.path.find('\n') == std::string::npos && ::access(init_.path.c_str(), F_OK) != 0) {
+      // Test suites start the server with a temporary file.
+      spdlog::warn("init: {}; resetting to the definitions that were last read", printable(plan.error()));
+    } else {
+      return model::Failure("the files of --init could not be read: " + plan.error());
     }
-    plan_ = std::move(*plan);
-  } else if (!plan_.tables.empty() && init_.path.find('\n') == std::string::npos && ::access(init_.path.c_str(), F_OK) != 0) {
-    // Test suites start the server with a temporary file.
-    spdlog::warn("init: {}; resetting to the definitions that were last read", printable(plan.error()));
-  } else {
-    return refusal_reply(409, "Nothing was reset, because the files of --init could not be read: " + plan.error());
   }
+  std::set<std::string> current;
   for (const InitTable& planned : plan_.tables) {
     DataFileRemarks remarks;
-    if (const auto checked = check_data_files(planned, remarks, stop); !checked)
-      return refusal_reply(409, "Nothing was reset, because a data file of --init cannot be loaded: " + checked.error());
+    if (seeds_.is_current(planned)) {
+      current.insert(planned.definition.name);
+    } else if (const auto checked = check_data_files(planned, remarks, stop); !checked) {
+      return model::Failure("a data file of --init cannot be loaded: " + checked.error());
+    }
   }
   if (const auto checked = check_triggers_for_reset(plan_, trigger_hosts_); !checked)
-    return refusal_reply(409, "Nothing was reset, because of " + checked.error());
+    return model::Failure("of " + checked.error());
+  return current;
+}
+
+// The tracker sees neither the capacity that is left, nor what operators, consumers and time do to a stream.
+bool TestServices::can_outlast_reset(const std::string& name) const {
+  const auto state = changes_.state();
+  const model::Table* table = state ? state->find(name) : nullptr;
+  if (table == nullptr || cluster::throttling_tag(*table).value_or(throttling_)) return false;
+  if (state->documents.find(api::discard_document(table->id)) != nullptr) return false;
+  return table->stream() == nullptr || (state->find(api::kGroupsTable) == nullptr &&
+                                        os::system_clock_micros() < table->created.micros + stream_retention_micros_ / 2);
+}
+
+void TestServices::undo_changes(const std::set<std::string>& current, InitTarget& target) {
+  std::set<std::string> names;
+  for (const InitTable& planned : plan_.tables) names.insert(planned.definition.name);
+  WrittenKeys written = changes_.restart(names, target.stop);
+  const auto api = target.connect(target.stop);
+  for (const InitTable& planned : plan_.tables) {
+    const std::string& name = planned.definition.name;
+    if (!current.contains(name) || !written.contains(name) || !can_outlast_reset(name)) continue;
+    if (seeds_.restore(*api, planned, std::move(written[name]))) target.kept.insert(name);
+  }
+  seeds_.keep_only(target.kept);
+  if (undoes_changes_) target.before_load = [this](const InitTable& planned) { return seeds_.begin_load(planned); };
+}
+
+net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_token& stop) {
+  // A table is deleted only if it can be created and filled again.
+  const auto current = refresh_plan(stop);
+  if (!current) return refusal_reply(409, "Nothing was reset, because " + current.error());
   faults_.clear();
   InitLogger logger;
-  const InitTarget target{connect_in_process(node), logger, node_name_, stop};
+  InitTarget target{connect_in_process(node), logger, node_name_, stop};
+  undo_changes(*current, target);
   auto result = delete_all_tables(target, names_of_tables(is_being_filled));
   if (!result) return refusal_reply(500, result.error());
+  // Only finished ones can be purged.
+  os::Retry retry({kLoadPoll, kLoadPoll}, stop, kTransferTimeout);
+  while (has_running_transfer(changes_.state().get()) && retry.wait()) {
+  }
   // This fails under a leader of an earlier release, or with a lost partition. Tests can run all the same.
   if (const auto purged = purge_deleted_tables(target, names_of_tables(is_kept_after_deletion)); !purged)
     spdlog::warn("reset: streams of deleted tables stay until the next reset: {}", printable(purged.error()));
@@ -223,7 +318,8 @@ net::Dispatcher& TestServices::start(net::Dispatcher& node, std::function<bool()
     worker_ = std::jthread([this, node_ready = std::move(node_ready)](const std::stop_token& stop) { load(stop, node_ready); });
   }
   if (!dev_ && !delays_statuses_) return node;
-  gate_ = std::make_unique<net::FaultGate>(node, faults_);
+  changes_.attach(node);
+  gate_ = std::make_unique<net::FaultGate>(dev_ ? changes_ : node, faults_);
   return *gate_;
 }
 
@@ -232,7 +328,8 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
   net::Dispatcher* const node = node_;
   lock.unlock();
   InitLogger logger;
-  const InitTarget target{connect_in_process(*node), logger, node_name_, stop, in_cluster_, init_is_optional_};
+  InitTarget target{connect_in_process(*node), logger, node_name_, stop, in_cluster_, init_is_optional_};
+  undo_changes({}, target);
   model::Result<void, std::string> result;
   // A cluster that has lost its majority meanwhile is no reason to exit.
   do {
@@ -246,6 +343,7 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
   };
   if (!result && !stop.stop_requested() && is_restart()) {
     spdlog::warn("init: {}; serving the tables that exist", printable(result.error()));
+    changes_.give_up({});
     result = {};
   }
   if (!result && !stop.stop_requested()) {
@@ -254,7 +352,7 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
     lock.unlock();
     if (in_cluster_) ::kill(::getpid(), SIGTERM);
   }
-  busy_ = false;
+  end_work();
   loaded_ = result && !stop.stop_requested();
   load_ended_.set_value();
 }

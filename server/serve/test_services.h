@@ -14,7 +14,9 @@
 #include "net/admin/admin_route.h"
 #include "net/faults/fault_gate.h"
 #include "os/mutex.h"
-#include "server/init/init_plan.h"
+#include "server/init/initializer.h"
+#include "server/init/loaded_seeds.h"
+#include "server/serve/change_tracker.h"
 #include "server/settings/config.h"
 
 namespace stator::cluster {
@@ -22,6 +24,8 @@ struct ClusterState;
 }
 
 namespace stator::server {
+
+class InitWarnings;
 
 class TestServices {
  public:
@@ -33,6 +37,8 @@ class TestServices {
   net::AdminRoutes routes(bool auth);
   // For NodeOptions::index_lag. Null without --dev.
   std::function<std::chrono::milliseconds(std::string_view table)> index_lag();
+  // For NodeOptions::holds_expiry. Null without --dev.
+  std::function<bool(std::string_view table)> holds_expiry();
   // For NodeOptions::state_changed.
   void state_changed(std::shared_ptr<const cluster::ClusterState> state);
 
@@ -50,6 +56,13 @@ class TestServices {
   void load(const std::stop_token& stop, const std::function<bool()>& node_ready);
   void reset(net::AdminDone done);
   net::AdminReply run_reset(net::Dispatcher& node, const std::stop_token& stop);
+  // Reads what has changed in the files, and returns the tables whose files have not. The error continues "because".
+  model::Result<std::set<std::string>, std::string> refresh_plan(const std::stop_token& stop);
+  // Begins to track changes, and undoes the earlier ones in those of the `current` tables that allow it. The target keeps these.
+  void undo_changes(const std::set<std::string>& current, InitTarget& target);
+  bool can_outlast_reset(const std::string& name) const;
+  void end_work();
+  std::string dev_json() const;
   // Unless the cluster is known not to require it.
   bool may_need_auth() const;
   bool lacks_table(const std::string& name) const;
@@ -60,6 +73,9 @@ class TestServices {
   const bool dev_;
   const bool delays_statuses_;
   const bool in_cluster_;
+  const bool undoes_changes_;  // otherwise a reset creates all tables again
+  const bool throttling_;
+  const uint64_t stream_retention_micros_;
   const std::string node_name_;
   const InitConfig init_;
   const std::vector<std::string> trigger_hosts_;
@@ -71,9 +87,10 @@ class TestServices {
   std::unique_ptr<net::FaultGate> gate_;  // null without --dev and --delay-transient-statuses
   std::atomic<bool> loaded_{false}, busy_{true};
   std::promise<void> load_ended_;
-
-  mutable os::Mutex state_mutex_;
-  std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(state_mutex_);  // null without --dev
+  std::atomic<std::chrono::steady_clock::time_point> expiry_resumes_{};
+  ChangeTracker changes_{undoes_changes_};  // has no state without --dev
+  LoadedSeeds seeds_;
+  std::shared_ptr<InitWarnings> warnings_;  // null without --dev
 
   mutable os::Mutex mutex_;
   net::Dispatcher* node_ GUARDED_BY(mutex_) = nullptr;  // between start() and stop()

@@ -91,6 +91,10 @@ struct ServeConfig {
   std::optional<unsigned> split_calls;    // ... or above so many items a second; 0: never; nothing: by CPU time
   InitConfig init;
   bool dev = false;
+  bool database_per_key = false;
+  unsigned databases_max = 64;
+  bool prints_json = false;               // in place of the banner; by the command line alone, like the next
+  bool exits_with_parent = false;
   bool delay_transient_statuses = false;
   unsigned test_format_max = 0;           // 0: what this version reads
   unsigned test_request_seconds = 0;      // 0: the gateway's default

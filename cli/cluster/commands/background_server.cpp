@@ -55,7 +55,7 @@ bool relay_start_lines(std::istream& log, std::string& line) {
   for (char next = 0; log.get(next);) {
     line += next;
     if (next != '\n') continue;
-    if (line == kBannerEnd) return true;
+    if (line == kBannerEnd || line.starts_with(kJsonBannerStart)) return true;
     std::fputs(printable_lines(line).c_str(), stderr);
     line.clear();
   }
@@ -108,6 +108,7 @@ int stop_single_server(const LocalServer& local) {
 }  // namespace
 
 int serve_detached(const ServeConfig& config, const std::vector<std::string>& arguments) {
+  if (config.exits_with_parent) return print_message(usage_error("give --detach or --exit-with-parent, not both").error);
   block_stop_signals();
   const auto path = create_detached_log(config);
   if (!path) return fail(path.error());
@@ -120,6 +121,7 @@ int serve_detached(const ServeConfig& config, const std::vector<std::string>& ar
     const bool serves = relay_start_lines(log, line);
     if (ending && config.in_memory) ::unlink(path->c_str());
     if (ending) return fail("the server ended with " + *ending);
+    if (serves && config.prints_json) return print_json(line.substr(0, line.size() - 1));
     if (serves) break;
     if (!stop_signal_came(kBackgroundPollInterval)) continue;
     send_signal(*process, SIGTERM);

@@ -1,0 +1,69 @@
+// ChangeTracker: stands before the node of a server with --dev, and notes what clients change between two resets. It also keeps
+// the request ids and transaction tokens of one test from counting in the next. Thread-safe.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <stop_token>
+#include <string>
+
+#include "net/gateway/dispatcher.h"
+#include "os/mutex.h"
+
+namespace stator::cluster {
+struct ClusterState;
+}
+
+namespace stator::server {
+
+inline constexpr size_t kTrackedKeyBytesMax = 16 * 1024 * 1024;
+
+// The keys that may have been written, as JSON, by table. A table is missing if anything else may have happened to it.
+using WrittenKeys = std::map<std::string, std::set<std::string>, std::less<>>;
+
+class ChangeTracker final : public net::Dispatcher {
+ public:
+  // `sees_all`: no other process takes requests for these tables, now or after a restart. Otherwise no keys are noted.
+  explicit ChangeTracker(bool sees_all) : sees_all_(sees_all), period_(std::make_shared<Period>()) {}
+  // Call it before the first request.
+  void attach(net::Dispatcher& node) { node_ = &node; }
+
+  void execute(api::RequestPtr request, net::CallContext context, net::Done done) override;
+  std::unique_ptr<net::DispatchBatch> new_batch() override { return node_->new_batch(); }
+  bool forwards() const override { return node_->forwards(); }
+
+  void state_changed(std::shared_ptr<const cluster::ClusterState> state);
+  // Null before the first change.
+  std::shared_ptr<const cluster::ClusterState> state() const;
+
+  // Begins to track `tables`. Returns the changes since the previous call, after waiting for the writes that are under way.
+  WrittenKeys restart(const std::set<std::string>& tables, const std::stop_token& stop);
+  // Notes a change that writing items cannot undo. An empty name means all tables.
+  void give_up(const std::string& table);
+  // The requests since restart() that may have changed something.
+  uint64_t writes() const;
+
+ private:
+  // The time between two resets. Its fields are protected by mutex_.
+  struct Period {
+    uint64_t number = 0;
+    WrittenKeys keys;
+    size_t key_bytes = 0;
+    uint64_t writes = 0;
+    uint64_t finished_writes = 0;
+  };
+
+  void note(const api::RequestPtr& request) REQUIRES(mutex_);
+  void note_item(const api::Request& request) REQUIRES(mutex_);
+  void forget(const std::string& table) REQUIRES(mutex_);
+
+  const bool sees_all_;
+  net::Dispatcher* node_ = nullptr;
+  mutable os::Mutex mutex_;
+  std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);
+  uint64_t oldest_table_micros_ GUARDED_BY(mutex_) = 0;
+  std::shared_ptr<Period> period_ GUARDED_BY(mutex_);
+};
+
+}  // namespace stator::server
