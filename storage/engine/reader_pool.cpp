@@ -84,17 +84,17 @@ class ReaderPool::Worker final : public DiskWaiter {
 ReaderPool::ReaderPool(size_t slots, size_t jobs_max, StorageObserver& observer, DiskWaitLimits limits)
     : slots_(slots), limits_(std::move(limits)), observer_(observer), jobs_(slots, jobs_max) {
   STATOR_ASSERT(slots >= 1 && jobs_max >= 1, "a pool without threads or room serves nobody");
-  for_disk_ = std::make_unique<ReaderPool>("disk-reader", slots, jobs_max, *this);
+  for_disk_ = std::make_unique<ReaderPool>("disk-reader", slots, jobs_max, *this, observer);
   const std::lock_guard lock(mutex_);
   for (size_t i = 0; i < slots; ++i) start_thread(/*permanent=*/true);
 }
 
-ReaderPool::ReaderPool(const char* thread_name, size_t slots, size_t jobs_max, ReaderPool& parent)
+ReaderPool::ReaderPool(const char* thread_name, size_t slots, size_t jobs_max, ReaderPool& parent, StorageObserver& observer)
     : thread_name_(thread_name),
       slots_(slots),
       limits_(parent.limits_),
       shed_(parent.shed_),
-      observer_(no_observer()),
+      observer_(observer),
       jobs_(slots, jobs_max) {}
 
 bool ReaderPool::start_thread(bool permanent) {

@@ -42,7 +42,8 @@ class ReaderPool {
   explicit ReaderPool(size_t slots, size_t jobs_max = 10'000, StorageObserver& observer = no_observer(),
                       DiskWaitLimits limits = {});
   // A pool that has no threads while it is idle. It has the limits and counters of `parent`, which outlives it.
-  ReaderPool(const char* thread_name, size_t slots, size_t jobs_max, ReaderPool& parent);
+  ReaderPool(const char* thread_name, size_t slots, size_t jobs_max, ReaderPool& parent,
+             StorageObserver& observer = no_observer());
   // stop()s.
   ~ReaderPool();
 
