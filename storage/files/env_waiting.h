@@ -1,4 +1,4 @@
-// WaitingDisk: the disk as a node of a cluster uses it. If another program takes the last byte, a write to the store waits for
+// WaitingDisk: the disk as a running server uses it. If another program takes the last byte, a write to the store waits for
 // room instead of failing, because LevelDB accepts no write after one has failed. The rest of the node sees a disk that hangs.
 // A failed sync is never repeated, since nobody knows what the file contains after it. Thread-safe.
 #pragma once

@@ -68,6 +68,10 @@ bool Applier::try_apply(ApplyBatch& batch, Applied& applied) {
 bool Applier::try_apply_now(ApplyBatch& batch, Result<void>& outcome) {
   const size_t bytes = batch.bytes();
   if (bytes > limits_.now_bytes_max) return false;
+  // The caller may be the only thread that serves reads.
+  for (const LogKeeper* keeper : keepers_) {
+    if (keeper->would_write(batch)) return false;
+  }
   const auto begin = std::chrono::steady_clock::now();
   {
     std::lock_guard lock(mutex_);

@@ -50,6 +50,15 @@ Result<void> ChangeLog::keep(std::span<const ApplyBatch> batches) {
   return {};
 }
 
+bool ChangeLog::would_write(const ApplyBatch& batch) const {
+  if (batch.entries.empty()) return false;
+  const os::MutexLock lock(mutex_);
+  const auto log = logs_.find(changes_of(batch.state));
+  size_t bytes = log == logs_.end() ? 0 : log->second.unwritten_bytes;
+  for (const EntryBytes& entry : batch.entries) bytes += entry->size();
+  return bytes >= kWriteBytes;
+}
+
 Result<void> ChangeLog::append(ChangesId id, std::span<const EntryBytes> entries) {
   const os::MutexLock writing(write_mutex_);
   if (auto added = add(id, entries); !added) return added;
@@ -148,6 +157,7 @@ Result<void> ChangeLog::write(ChangesId id, Log& log) {
   if (const auto status = log.out->Flush(); !status.ok()) return latch_.fail(status, name);
   files_.write_back(name, from, log.written.bytes - from, false);
   total_bytes_ += log.written.bytes - from;
+  const os::MutexLock lock(mutex_);
   log.unwritten_bytes = 0;
   if (log.written.bytes >= options_.file_bytes) log.closes = true;
   return {};

@@ -66,6 +66,7 @@ class ChangeLog final : public LogKeeper {
   ~ChangeLog() override;
 
   Result<void> keep(std::span<const ApplyBatch> batches) override;
+  bool would_write(const ApplyBatch& batch) const override;
   void applied(std::span<const ApplyBatch> batches) override;
   Result<void> sync() override;
 
@@ -165,6 +166,7 @@ class ChangeLog final : public LogKeeper {
     model::Stamp newest;  // no entry in the files is newer; 0: not known
     raft::Index intact_from = 0;
     model::StreamPlace complete_from;  // as in ChangesExtent
+    size_t unwritten_bytes = 0;
     // The writer's alone:
     EndOfRecords end_of_records = nullptr;  // of the last trim()
     ChangesExtent recorded;
@@ -173,7 +175,6 @@ class ChangeLog final : public LogKeeper {
     bool appends = false;                        // to files.back(); else the next write begins a file
     File written;                                // files.back() with what is on its way to it
     size_t written_entries = 0;                  // of `recent`
-    size_t unwritten_bytes = 0;
     size_t unsynced_bytes = 0;
     bool closes = false;  // once it is synced
   };
