@@ -38,7 +38,8 @@ ShardConsumer::ShardConsumer(Services services, ListedShard shard, ShardLease le
       client_(services_.member.connect(stop_.get_token())),
       table_(services_.member.connect(services_.member.abort), services_.options.table + "/" + services_.options.group),
       reader_(*client_, {shard_, lease_, services_.start, services_.options.consumer.recipient.kinesis != nullptr,
-                         [this](const std::string& what) { count_gap(gap_problem(what)); }, [this] { return announce_end(); }}),
+                         [this](const std::string& what) { count_gap(gap_problem(what)); }, [this] { return announce_end(); },
+                         /*polls=*/false, [this](size_t bytes) { return admit_page(bytes); }}),
       read_backoff_(kClusterBackoff),
       thread_([this] { run(); }) {}
 
@@ -70,6 +71,8 @@ void ShardConsumer::run() {
   for (auto backoff = kClusterBackoff; !stopped();) {
     if (save_end() || !pause(backoff.next())) break;
   }
+  records_.clear();
+  memory_.resize(0);
   over_ = true;
   services_.member.wake();
 }
@@ -105,13 +108,23 @@ void ShardConsumer::add(const api::json::Value& record) {
   records_.push_back(std::move(added));
 }
 
+// Nothing is reserved for a read, because most of them wait at an idle shard. A page that has had its turn may have grown since.
+bool ShardConsumer::admit_page(size_t bytes) {
+  if (!has_waited_ && !memory_.try_resize(bytes_ + bytes)) refused_bytes_ = bytes;
+  return refused_bytes_ == 0;
+}
+
 // One page. The server waits some seconds for records.
 void ShardConsumer::fetch() {
   const ConsumerOptions& options = services_.options.consumer;
+  has_waited_ = refused_bytes_ != 0;
+  if (has_waited_) memory_.wait_for(std::exchange(refused_bytes_, 0), stop_.get_token());
+  if (stopped()) return;
   const bool had_iterator = !reader_.iterator().empty();
   const std::string last = reader_.last();
   const auto read = reader_.read(std::min(kReadRecordsMax, options.batch_size * options.parallel - records_.size()),
                                  [this](const api::json::Value& record) { add(record); });
+  memory_.resize(bytes_);
   if (read.ok() && had_iterator) read_backoff_.reset();
   if (read.ok() && !stopped() && records_.empty()) save_idle_position();
   // Other servers return an empty page at once, and AWS charges for each.
@@ -131,13 +144,14 @@ void ShardConsumer::fetch() {
   pause(read_backoff_.next());
 }
 
-// Until there is a batch for everybody, or the window is over.
+// Until there is a batch for everybody, the window is over, or memory is short.
 void ShardConsumer::collect() {
   const ConsumerOptions& options = services_.options.consumer;
   std::optional<steady_clock::time_point> first;
   while (!stopped() && !reader_.ended() && records_.size() < options.batch_size * options.parallel && bytes_ < kEventBytesMax) {
     fetch();
     if (records_.empty()) continue;
+    if (std::exchange(refused_bytes_, 0) != 0 || memory_.delays_others()) return;
     if (!first) first = steady_clock::now();
     if (steady_clock::now() - *first >= options.window) return;
   }
@@ -166,6 +180,7 @@ void ShardConsumer::hand_on() {
   if (stopped()) return;
   records_.clear();
   bytes_ = 0;
+  memory_.resize(0);
 }
 
 // Cuts the records into events.
@@ -290,6 +305,8 @@ void ShardConsumer::hand_on(const Records& all) {
     }
     if (options.retries >= 0 && failures >= options.retries) return give_up(records, {problem, false, failures + 1, status});
     if (failures++ == 0) warn(problem + "; trying again");
+    // A batch that may fail for ever must not keep other shards waiting. The shard's next consumer reads it again.
+    if (options.retries < 0 && backoff.at_max() && memory_.delays_others()) return stop();
     if (!pause(backoff.next()) || !confirm_options()) return;
   }
 }

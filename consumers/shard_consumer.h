@@ -25,6 +25,7 @@
 #include "consumers/group_table.h"
 #include "consumers/idle_members.h"
 #include "consumers/options.h"
+#include "consumers/record_memory.h"
 #include "consumers/shard_reader.h"
 #include "consumers/warning_filter.h"
 #include "model/backoff.h"
@@ -46,6 +47,7 @@ struct MemberServices {
   std::function<bool(ClusterApi&)> is_current = nullptr;
   std::string process = {};             // process_tag() of the node that runs the member, if one does
   IdleMembers* idle_members = nullptr;  // of that node
+  std::shared_ptr<RecordMemory> memory = std::make_shared<RecordMemory>();
 };
 
 // How a gap is logged and reported. `what`: "the records after ...".
@@ -99,6 +101,7 @@ class ShardConsumer {
   void warn(const std::string& text) const;
   void log_loss(const std::string& text) const;
 
+  bool admit_page(size_t bytes);
   void fetch();
   void add(const api::json::Value& record);
   void collect();
@@ -134,6 +137,9 @@ class ShardConsumer {
   model::Backoff<> read_backoff_;
   std::vector<std::unique_ptr<Record>> records_;  // read, in order; not all are done with
   size_t bytes_ = 0;
+  RecordMemory::Part memory_{*services_.member.memory};
+  size_t refused_bytes_ = 0;  // of the last page, if there was no room for it
+  bool has_waited_ = false;   // for the room of the page that is being read
   mutable os::Mutex mutex_;
   std::atomic<bool> owned_{true}, over_{false};
   std::thread thread_;

@@ -149,6 +149,7 @@ model::Result<void, ServiceError> ShardReader::read(size_t limit, const std::fun
     note_gap();
     return {};
   }
+  if (options_.admits && !options_.admits(answer->size())) return {};
   api::json::Parser parser;
   const auto page = parser.parse(*answer);
   // Without this check, any other JSON object, say of a proxy, would read as the shard's end.

@@ -38,6 +38,8 @@ class ShardReader {
     // For a caller that takes turns among shards, and stores their positions where nobody else can write. The server is not
     // asked to wait for records, and the lease's iterator may be that of any implementation.
     bool polls = false;
+    // Whether there is memory for a page of this size. If not, it is dropped, and the next read gets it again. Null: always.
+    std::function<bool(size_t bytes)> admits = nullptr;
   };
 
   // `client` outlives it.

@@ -74,6 +74,7 @@ class TriggerRunner::Running {
     services.is_current = wanted.is_current;
     services.process = wanted.process;
     services.idle_members = wanted.idle_members;
+    services.memory = std::make_shared<RecordMemory>(wanted.memory);
     services.connect = [this, &node](std::stop_token stop) {
       return std::make_unique<client::NodeApi>(node, std::move(stop), region_);
     };
@@ -223,6 +224,7 @@ TriggerRunner::Status TriggerRunner::supervise() {
     if (one.allowed) spdlog::info("{} runs for table {}", one.title, one.group.table);
     if (const uint64_t node = services_.node_id(); node != 0) one.process = process_tag(node, process_);
     one.idle_members = services_.idle_members;
+    one.memory = services_.memory;
     running_.emplace(name, std::make_unique<Running>(services_.node, services_.guard, std::move(one), abort_.get_token()));
   }
   for (auto& [name, one] : running_) {

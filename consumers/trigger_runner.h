@@ -46,6 +46,7 @@ class TriggerRunner {
     std::function<std::string(const std::string& name)> trigger;  // one document; empty: there is none
     std::function<uint64_t()> node_id;                            // 0: it has none yet
     IdleMembers* idle_members = nullptr;
+    std::shared_ptr<os::FairBudget> memory = nullptr;  // null: no bound
   };
   explicit TriggerRunner(Services services);
   ~TriggerRunner();
@@ -78,6 +79,7 @@ class TriggerRunner {
     std::string process = {};
     std::function<bool()> is_deleted = [] { return false; };  // as far as this node knows; any thread
     IdleMembers* idle_members = nullptr;
+    std::shared_ptr<os::FairBudget> memory = nullptr;
   };
   class Running;
   void add_triggers(std::map<std::string, Wanted>& wanted);

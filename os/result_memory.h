@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 
@@ -32,6 +33,7 @@ class ResultMemory {
   }
   // The request has its response, which is counted by whoever sends it.
   void release() {
+    if (!is_charged_.load(std::memory_order_acquire)) return;
     const MutexLock lock(mutex_);
     charge_.release();
     held_bytes_ = 0;
@@ -40,11 +42,13 @@ class ResultMemory {
  private:
   bool cover(const std::shared_ptr<MemoryBudget>& budget, uint64_t total, bool required) REQUIRES(mutex_) {
     if (!charge_.budget()) charge_ = MemoryCharge(budget);
+    is_charged_.store(true, std::memory_order_release);
     const uint64_t more = total - std::min(total, charge_.bytes());
     if (required) charge_.grow(more);
     return required || charge_.try_grow_or_alone(more);
   }
 
+  std::atomic<bool> is_charged_{false};  // spares most responses the lock
   Mutex mutex_;
   MemoryCharge charge_ GUARDED_BY(mutex_);
   uint64_t held_bytes_ GUARDED_BY(mutex_) = 0;

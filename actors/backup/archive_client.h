@@ -24,6 +24,7 @@
 #include "cluster/metadata/cluster_state.h"
 #include "monitoring/metrics.h"
 #include "net/gateway/dispatcher.h"
+#include "os/fair_budget.h"
 #include "os/once_value.h"
 
 namespace stator::net {
@@ -42,7 +43,7 @@ struct ArchiveServices {
   bool buckets_in_data_folder = false;
   std::shared_ptr<archive::DiskBudget> disk;
   std::function<archive::Result<void>()> keep_start_reserve;  // null: the data is not on a disk
-  size_t bulk_puts_max = 1;                                   // that run here at once
+  std::shared_ptr<os::FairBudget> memory;
   NodeContext* node = nullptr;
   net::RegionTransport* regions = nullptr;  // null: the cluster is no region
   std::shared_ptr<BuildPace> pace;

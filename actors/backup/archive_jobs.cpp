@@ -20,6 +20,8 @@ constexpr std::chrono::minutes kArchiveWarningsPeriod{1};
 constexpr std::chrono::seconds kWaitReportTimeout{5};
 // Earlier progress does not show that a wait is over, since a step may repeat some work before it fails again.
 constexpr std::chrono::seconds kWaitOverTime{5};
+// The memory that a step reserves, by lane: for an object with its packed form, for sorting too, and for the longest lines.
+constexpr std::array<uint64_t, 4> kArchiveStepBytes{0, uint64_t{20} << 20U, uint64_t{30} << 20U, uint64_t{80} << 20U};
 
 // The scheduler would catch these too, but they must be counted and logged like other failures of the archive.
 ArchiveResult<void> run_archive_work(const ArchiveJob::Work& work, ArchiveJobMemory& memory, uint32_t failures) {
@@ -41,19 +43,27 @@ void publish_wait_reason(NodeContext& node, const std::string& name, const std::
 
 }  // namespace
 
+// Three lanes take memory, and all may fill at once. Each can always run one step, because jobs wait for those of other lanes.
+size_t ArchiveJobs::affordable_steps(size_t lane) const {
+  const uint64_t bytes = kArchiveStepBytes[lane];
+  if (bytes == 0) return kArchiveJobsMax;
+  return std::clamp<size_t>(client_.services().memory->free(running_[lane] * bytes) / 3 / bytes, 1, kArchiveJobsMax);
+}
+
 void ArchiveJobs::want(ArchiveJob wanted) {
+  const auto lane = static_cast<size_t>(wanted.lane);
   Job job{.kind = wanted.kind,
           .subject = wanted.subject,
           .table = wanted.table,
           .interval = wanted.interval,
           .min_pause = kArchiveSettleTime,
           .retry = kArchiveRetry,
-          .pool = &pools_[static_cast<size_t>(wanted.lane)],
+          .pool = &pools_[lane],
           .unit = wanted.lane == ArchiveLane::kShort ? "" : "items"};
   const std::string name = job.name();
   std::shared_ptr<ArchiveJobMemory>& memory = memories_[name];
   if (!memory || !scheduler_.contains(name)) memory = std::make_shared<ArchiveJobMemory>();
-  const bool lane_full = wanted.lane == ArchiveLane::kBulk && running_bulk_puts_ >= client_.services().bulk_puts_max;
+  const bool lane_full = wanted.lane == ArchiveLane::kBulk && running_[lane] >= affordable_steps(lane);
   if (lane_full && !memory->cancellable && !memory->awaits_turn.exchange(true))
     publish_wait_reason(client_.node(), name, "The node already runs as many bulk puts as its --memory allows");
   job.step = [this, wanted = std::move(wanted), name, memory](const JobStep& step) { run_step(wanted, name, *memory, step); };
@@ -74,6 +84,7 @@ model::Stamp ArchiveJobs::idle_at_claim(const std::string& name) const {
 }
 
 void ArchiveJobs::end_plan() {
+  for (size_t lane = 0; lane < pools_.size(); ++lane) pools_[lane].set_limit(affordable_steps(lane));
   std::erase_if(memories_, [this](const auto& job) { return !scheduler_.contains(job.first); });
   winding_down_ = false;
   uint64_t oldest = UINT64_MAX;
@@ -112,9 +123,12 @@ void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, Archi
   step.set_progress(0);
   memory.cancellable = job.lane != ArchiveLane::kShort;
   if (memory.awaits_turn.exchange(false)) publish({});
-  if (job.lane == ArchiveLane::kBulk) ++running_bulk_puts_;
+  const auto lane = static_cast<size_t>(job.lane);
+  client_.services().memory->change(0, kArchiveStepBytes[lane]);
+  ++running_[lane];
   const auto done = run_archive_work(job.work, memory, step.consecutive_failures());
-  if (job.lane == ArchiveLane::kBulk) --running_bulk_puts_;
+  --running_[lane];
+  client_.services().memory->change(kArchiveStepBytes[lane], 0);
   memory.cancellable = false;
   const bool full = !done.ok() && done.error().full;
   if (!full) memory.no_room.clear();

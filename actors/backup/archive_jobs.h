@@ -19,7 +19,7 @@
 
 namespace stator::actors {
 
-// Of each ArchiveLane at once, on a node; others wait. So recovery never waits for long jobs.
+// Of each ArchiveLane at once, on a node with enough memory; others wait. So recovery never waits for long jobs.
 inline constexpr size_t kArchiveJobsMax = 8;
 inline constexpr uint32_t kArchiveWarningsMax = 5;  // log lines a minute: an unreachable archive fails all jobs
 
@@ -77,6 +77,7 @@ class ArchiveJobs {
   void stop();
 
  private:
+  size_t affordable_steps(size_t lane) const;
   void run_step(const ArchiveJob& job, const std::string& name, ArchiveJobMemory& memory, const JobStep& step);
   void warn(const std::string& name, const std::string& error);
 
@@ -86,7 +87,7 @@ class ArchiveJobs {
   std::set<std::string> wanted_;
   std::set<std::string> recorded_;
   bool winding_down_ = false;
-  std::atomic<size_t> running_bulk_puts_{0};
+  std::array<std::atomic<size_t>, 4> running_{};  // steps, by lane
 
   const Continuations actor_{scheduler_.post()};
   JobTime warnings_since_{};
@@ -94,7 +95,7 @@ class ArchiveJobs {
   std::array<BlockingPool, 4> pools_{{{"archive-short", kArchiveJobsMax},
                                       {"archive-visit", kArchiveJobsMax},
                                       {"archive-long", kArchiveJobsMax},
-                                      {"archive-bulk", client_.services().bulk_puts_max}}};
+                                      {"archive-bulk", kArchiveJobsMax}}};
 };
 
 }  // namespace stator::actors

@@ -55,7 +55,7 @@ ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& 
   if (!services.buckets) services.buckets = std::make_shared<archive::FolderBuckets>(files, folder.path() + "/s3");
   services.bucket_rules = options.bucket_rules;
   services.bucket_rules.disk = services.disk;
-  services.bulk_puts_max = options.bulk_puts_max;
+  services.memory = storage.memory->background;
   services.scratch = {archive::files_within_budget(*files, services.disk), folder.path() + "/scratch", options.encrypted};
   services.node = &context;
   if (options.region) services.regions = options.region->transport;

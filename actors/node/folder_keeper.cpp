@@ -40,6 +40,7 @@ std::vector<Job> FolderKeeper::jobs() {
     (void)storage_.readers->try_submit([this, step] {
       measure_disk();
       manage_space();
+      storage_.memory->set_vector_bytes(storage_.vectors->totals().bytes + storage_.vectors->totals().changed_key_bytes);
       if (const auto recorded = record_format(); !recorded.ok()) step.fail(recorded.error().text());
     });
   };
@@ -72,7 +73,7 @@ void FolderKeeper::manage_space() {
   const bool was_short = short_steps_ != 0;
   short_steps_ = storage_.disk->room_for_jobs() == 0 ? short_steps_ + 1 : 0;
   if (short_steps_ == 0 ? was_short : short_steps_ % kStepsPerReclaim == 1) reclaim_space(view_, storage_, short_steps_ != 0);
-  enforce_space_limits(view_);
+  had_limits_ = enforce_space_limits(view_, had_limits_);
 }
 
 uint64_t FolderKeeper::update_copy_margin(bool has_room) {

@@ -1,6 +1,6 @@
 // FolderKeeper: measures the disk of the data folder and the tables on it, acts if either is short of space, and records in the
 // folder which log format the cluster writes (storage/files/needed_build.h). Its job belongs to the metadata actor, and does its
-// work on a reader thread.
+// work on a reader thread. It also tells the node's budgets how much memory the vector caches leave unused.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +31,7 @@ class FolderKeeper {
   const bool is_new_;                // the folder had no replicas when the process started
   uint32_t recorded_format_ = 0;     // belongs to the running step
   cluster::CopyMargin copy_margin_;  // likewise
+  bool had_limits_ = false;          // likewise
   uint64_t short_steps_ = 0;         // likewise; the steps in a row that found no room for jobs
 };
 

@@ -156,9 +156,9 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
                                                                   p.storage, p.view, *p.router, *p.reports, p.metrics));
   if (options.region) {
-    const auto journals =
-        std::make_shared<JournalService>(JournalServices{p.context, *options.region->transport, p.storage.store->items(),
-                                                         *p.storage.readers, [&router = *p.router] { return router.routes(); }});
+    const auto journals = std::make_shared<JournalService>(
+        JournalServices{p.context, *options.region->transport, p.storage.store->items(), *p.storage.readers,
+                        [&router = *p.router] { return router.routes(); }, p.storage.memory->background, *p.storage.disk});
     p.router->set_strong_access(*journals);
     p.region.emplace(p.context, *options.region, p.replicator, journals, p.damage_services(options));
     p.metrics.on_collect([&journals = *journals](monitoring::Scrape& out) { journals.collect(out); });

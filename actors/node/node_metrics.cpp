@@ -138,6 +138,7 @@ void count_memory_use(const NodeStorage& storage, monitoring::Scrape& out) {
       of("retries", memory.retries->budget()),
       of("indexes", memory.indexes->budget()),
       of("regions", memory.regions->budget()),
+      {"background", memory.background->used(), memory.shares.background},
       {"vectors", storage.vectors->totals().bytes, memory.shares.vectors},
       {"storage", storage.store->items().engine().memory_bytes(), memory.shares.storage}};
   auto& uses = out.gauges("stator_memory_used_bytes", "Memory that is held or reserved for this purpose.", {"purpose"});

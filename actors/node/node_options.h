@@ -70,7 +70,6 @@ struct NodeOptions {
   std::chrono::seconds archive_interval{60};
   std::shared_ptr<archive::Buckets> buckets = nullptr;  // where exports go and imports come from; null: below data_dir
   archive::BucketRules bucket_rules = {};
-  size_t bulk_puts_max = 8;          // that run here at once
   bool keeps_start_reserve = false;  // requires that data_dir is on the real disk (storage/files/start_reserve.h)
   consumers::TriggerOptions triggers = {};  // in a cluster the node attaches itself to the lease of their guard
   // For tests of programs: by how much a table's global indexes are to lag. Any thread. Null: they never do on purpose.

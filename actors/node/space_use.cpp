@@ -107,11 +107,13 @@ net::SpaceDocument measure_space(const ClusterView& view, SpaceScope scope) {
   return document;
 }
 
-void enforce_space_limits(const ClusterView& view) {
+bool enforce_space_limits(const ClusterView& view, bool had_limits) {
   const ClusterView::StatePtr state = view.state();
-  if (!state) return;
+  if (!state) return had_limits;
+  const bool has_limits = !names_with_space_limits(*state).empty();
+  if (!has_limits && !had_limits) return false;
   std::map<SpaceOwner, net::TableSpace> owners;
-  if (!names_with_space_limits(*state).empty()) owners = space_by_owner(view, *state, SpaceScope::kCluster);
+  if (has_limits) owners = space_by_owner(view, *state, SpaceScope::kCluster);
   for (const HeldReplicas::Held& held : view.replicas.all()) {
     if (!held.port) continue;
     const cluster::Partition* partition = owners.empty() ? nullptr : state->partitions.get(held.partition);
@@ -121,6 +123,7 @@ void enforce_space_limits(const ClusterView& view) {
     const bool exempt = table == nullptr || (base != nullptr && base->restore);
     held.port->room->set_limit_message(exempt ? "" : over_limit_message(owners.at(space_owner_of(*table))));
   }
+  return has_limits;
 }
 
 }  // namespace stator::actors

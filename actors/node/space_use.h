@@ -16,7 +16,8 @@ enum class SpaceScope : uint8_t {
 
 net::SpaceDocument measure_space(const ClusterView& view, SpaceScope scope);
 
-// Tells each replica of this node whether its table is over its limit.
-void enforce_space_limits(const ClusterView& view);
+// Tells each replica of this node whether its table is over its limit. Returns whether there are any limits, which
+// the next call takes as `had_limits`.
+bool enforce_space_limits(const ClusterView& view, bool had_limits);
 
 }  // namespace stator::actors

@@ -318,7 +318,8 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
                                  RequestBatch* batch) {
   const api::TransactionStepRequest& step = call->step();
   if (step.phase == api::TransactionPhase::kDrained) return done(drained_answer(port, call->keys.front()));
-  if (step.phase == api::TransactionPhase::kLock && !memory_->has_room_for_locks()) return done(no_request_memory());
+  if (step.phase == api::TransactionPhase::kLock && !memory_->has_room_for_locks(call->table->id))
+    return done(no_request_memory());
   if (step.reads()) {
     if (const std::optional<Throttle::Read> charged = throttle_.charged_read(*call)) {
       if (auto refused = throttle_.refuse(*charged)) return done(api::Failure(std::move(*refused)));

@@ -22,6 +22,8 @@ constexpr std::chrono::milliseconds kJournalEndInterval{500};
 constexpr std::chrono::seconds kJournalWarningInterval{60};
 // A call ends so long before its deadline, so that its client learns the cause.
 constexpr std::chrono::milliseconds kJournalAnswerTime{300};
+// A proposal is in its request, in the voter, and in a message or a save.
+constexpr uint64_t kCopiesOfProposal = 3;
 
 JournalHost::Time journal_now() { return std::chrono::steady_clock::now(); }
 
@@ -88,6 +90,7 @@ bool JournalHost::serves(const model::Table& table, const PortSlot& partition) c
 void JournalHost::close() {
   os::MutexLock lock(mutex_);
   closed_ = true;
+  count_memory();
   auto calls = std::exchange(calls_, {});
   lock.unlock();
   for (auto& [token, call] : calls) call.done(voter_is_elsewhere());
@@ -106,7 +109,9 @@ void JournalHost::call(const api::JournalRequest& request, Time deadline, net::D
     return run();
   }
   os::MutexLock lock(mutex_);
-  if (closed_ || calls_.size() >= kJournalCallsMax || call_bytes_ >= kJournalCallBytesMax) {
+  const bool has_room = request.bytes.empty() || call_bytes_ < kJournalAssuredBytes ||
+                        services_.memory->admits(counted_bytes_, kCopiesOfProposal * request.bytes.size());
+  if (closed_ || !has_room || calls_.size() >= kJournalCallsMax || call_bytes_ >= kJournalCallBytesMax) {
     api::Failure refusal =
         closed_ ? voter_is_elsewhere() : api::service_unavailable("Too many requests wait for other regions", 100);
     lock.unlock();
@@ -117,7 +122,7 @@ void JournalHost::call(const api::JournalRequest& request, Time deadline, net::D
   call_bytes_ += call.bytes;
   if (!voter_) {
     call.early = request;
-    return;
+    return count_memory();
   }
   submit(last_token_, request);
   run();
@@ -129,7 +134,9 @@ void JournalHost::submit(cluster::JournalToken token, const api::JournalRequest&
 
 void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time now) {
   const model::Replication& replication = *table->replication;
-  const bool disk_full = services_.node.short_of_disk();
+  // Partitions already refuse this region's growing writes when the disk is full. The voter goes on for as long as a follower
+  // does, because deletions need it, and cannot overtake the entries before them.
+  const bool disk_full = services_.node.short_of_disk() && !services_.disk.claim(0, services_.disk.reserve() / 2);
   os::MutexLock lock(mutex_);
   if (closed_) return;
   std::vector<net::Done> expired = take_expired(now);
@@ -211,6 +218,13 @@ void JournalHost::run() {
     }
     running_ = false;
   }
+  count_memory();
+}
+
+void JournalHost::count_memory() {
+  if (voter_ && !services_.memory->admits(counted_bytes_, 0)) voter_->evict_log(kJournalAssuredBytes);
+  const uint64_t bytes = closed_ ? 0 : kCopiesOfProposal * call_bytes_ + (voter_ ? voter_->log_bytes() : 0);
+  services_.memory->change(std::exchange(counted_bytes_, bytes), bytes);
 }
 
 void JournalHost::carry_out(cluster::JournalOutputs& out) {

@@ -14,9 +14,11 @@
 #include <vector>
 
 #include "actors/partition/partition_port.h"
+#include "actors/replica/disk_guard.h"
 #include "actors/runtime/node_context.h"
 #include "cluster/regions/journal_voter.h"
 #include "net/regions/region_transport.h"
+#include "os/fair_budget.h"
 #include "os/mutex.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/item_store.h"
@@ -28,6 +30,8 @@ inline api::Failure voter_is_elsewhere() { return api::not_leading("This node do
 // Of the reads and proposals that wait at one voter. More are refused.
 inline constexpr size_t kJournalCallsMax = 16'384;
 inline constexpr size_t kJournalCallBytesMax = 64 * 1024 * 1024;
+// So much of calls, and of received messages, is admitted even if the node's budget is used up.
+inline constexpr size_t kJournalAssuredBytes = size_t{256} * 1024;
 
 inline constexpr std::chrono::seconds kJournalMessageTimeout{3};
 
@@ -38,6 +42,8 @@ struct JournalServices {
   storage::ItemStore& items;
   storage::ReaderPool& readers;
   std::function<RoutesPtr()> routes;
+  std::shared_ptr<os::FairBudget> memory;
+  DiskGuard& disk;
 };
 
 // Routes a request of kJournalCall or kJournalRow to the leader of its partition.
@@ -89,6 +95,7 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   net::Done take_call(cluster::JournalToken token) REQUIRES(mutex_);
   // Carries out the voter's outputs, unless another thread is doing so. Releases the lock meanwhile.
   void run() REQUIRES(mutex_);
+  void count_memory() REQUIRES(mutex_);
   void carry_out(cluster::JournalOutputs& out);
   void send(uint16_t member, std::string envelope, const std::vector<net::RegionReach>& reach);
   void write_rows(api::JournalRequest::Kind kind, std::vector<model::RowWrite> rows, std::function<void()> then);
@@ -111,7 +118,8 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   std::map<cluster::JournalToken, Call> calls_ GUARDED_BY(mutex_);
   cluster::JournalToken last_token_ GUARDED_BY(mutex_) = 0;
   size_t call_bytes_ GUARDED_BY(mutex_) = 0;
-  size_t unapplied_ GUARDED_BY(mutex_) = 0;  // writes of the voter's batch
+  uint64_t counted_bytes_ GUARDED_BY(mutex_) = 0;  // in the node's budget
+  size_t unapplied_ GUARDED_BY(mutex_) = 0;        // writes of the voter's batch
   std::vector<cluster::JournalWrite> failed_ GUARDED_BY(mutex_);
   Time next_tick_ GUARDED_BY(mutex_);
   Time next_floor_ GUARDED_BY(mutex_);

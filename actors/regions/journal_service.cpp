@@ -135,17 +135,20 @@ void JournalService::relay(const std::string& from, const std::string& body, net
 
 void JournalService::deliver(const Journal& journal, std::string envelope, net::Reply reply) {
   const size_t bytes = envelope.size();
-  if (const size_t before = received_bytes_.fetch_add(bytes); before != 0 && before + bytes > kJournalReceivedBytesMax) {
+  const size_t before = received_bytes_.fetch_add(bytes);
+  if (before >= kJournalAssuredBytes && (before + bytes > kJournalReceivedBytesMax || !services_.memory->admits(before, bytes))) {
     received_bytes_ -= bytes;
     return reply(model::Failure(std::string("too many messages wait for a journal's voter")));
   }
   auto request =
       api::new_journal_request(api::JournalRequest::Kind::kEnvelope, journal.name, journal.table->replication->journal);
   request->bytes = std::move(envelope);
+  services_.memory->change(0, bytes);
   route_journal_request(
       services_.node, std::move(request), services_.node.new_call(JobClock::now() + kJournalDeliveryTimeout),
       [self = shared_from_this(), bytes, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
         self->received_bytes_ -= bytes;
+        self->services_.memory->change(bytes, 0);
         if (!result.ok()) return reply(model::Failure(result.error().message));
         reply(std::string());
       });

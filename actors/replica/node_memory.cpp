@@ -1,6 +1,7 @@
 // Creates the budgets, and divides the caches among the replicas.
 #include "actors/replica/node_memory.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -17,7 +18,29 @@ NodeMemory::NodeMemory(const MemoryShares& planned)
       retries(std::make_shared<os::MemoryQueue>(shares.retries)),
       indexes(std::make_shared<os::MemoryQueue>(shares.indexes)),
       regions(std::make_shared<os::MemoryQueue>(shares.regions)),
+      background(std::make_shared<os::FairBudget>(shares.background + shares.vectors)),
       rows(requests) {}
+
+// The third quarter of the share is kept for tables with few locks, so that one table cannot stop the others' transactions.
+bool NodeMemory::has_room_for_locks(model::TableId table) const {
+  const uint64_t total = lock_bytes_.load(std::memory_order_relaxed);
+  if (total < shares.requests / 2) return true;
+  const os::MutexLock lock(mutex_);
+  const auto own = table_lock_bytes_.find(table);
+  return total < shares.requests / 4 * 3 && (own == table_lock_bytes_.end() || own->second < shares.requests / 16);
+}
+
+void NodeMemory::count_locks(model::TableId table, uint64_t before, uint64_t after) {
+  lock_bytes_ += after - before;
+  const os::MutexLock lock(mutex_);
+  uint64_t& bytes = table_lock_bytes_[table];
+  bytes += after - before;
+  if (bytes == 0) table_lock_bytes_.erase(table);
+}
+
+void NodeMemory::set_vector_bytes(uint64_t used) const {
+  background->set_capacity(shares.background + shares.vectors - std::min(used, shares.vectors));
+}
 
 // The parts change by halves, so idle replicas are woken only when their number has doubled.
 uint64_t NodeMemory::add_replica(std::function<void()> trim) {

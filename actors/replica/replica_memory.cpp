@@ -42,7 +42,7 @@ uint64_t ReplicaMemory::count_writes() {
 
 void ReplicaMemory::count_locks(uint64_t bytes) {
   if (bytes == locks_.bytes()) return;
-  node_->lock_bytes += bytes - locks_.bytes();
+  node_->count_locks(table_, locks_.bytes(), bytes);
   locks_.resize(bytes);
 }
 
@@ -63,6 +63,7 @@ void ReplicaMemory::release_log_reads() {
 void ReplicaMemory::end_turn(bool keeps_requests) {
   auto& machine = static_cast<cluster::ItemMachine&>(replica_.machine());
   machine.drop_marks_through(replica_.applied_index());  // a leader's index feed has taken its copy
+  if (locks_.bytes() == 0 && machine.table() != nullptr) table_ = machine.table()->id;
   count_locks(in_counted_steps(machine.locks().bytes()));
   count_writes();
 

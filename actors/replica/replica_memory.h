@@ -47,6 +47,7 @@ class ReplicaMemory {
   os::MemoryLease log_cache_{node_->log_cache};
   os::MemoryLease retries_{node_->retries};
   os::MemoryCharge locks_{node_->requests};
+  model::TableId table_;  // for which locks_ is counted
   std::vector<LogRead> log_reads_;
 };
 

@@ -9,7 +9,7 @@ namespace stator::actors {
 
 bool BlockingPool::try_run(std::function<void()> work) {
   const os::MutexLock lock(mutex_);
-  if (stopped_ || busy_ == busy_max_) return false;
+  if (stopped_ || busy_ >= busy_max_) return false;
   if (busy_ == threads_.size() && busy_ < threads_max_) threads_.emplace_back([this] { serve(); });
   ++busy_;
   accepted_.push_back(std::move(work));
@@ -20,6 +20,11 @@ bool BlockingPool::try_run(std::function<void()> work) {
 bool BlockingPool::has_room() const {
   const os::MutexLock lock(mutex_);
   return !stopped_ && busy_ < busy_max_;
+}
+
+void BlockingPool::set_limit(size_t busy_max) {
+  const os::MutexLock lock(mutex_);
+  busy_max_ = busy_max;
 }
 
 void BlockingPool::stop() {

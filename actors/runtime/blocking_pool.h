@@ -24,6 +24,8 @@ class BlockingPool {
   // Accepts `work`, which must not throw. False if the pool is full or stopped.
   [[nodiscard]] bool try_run(std::function<void()> work);
   bool has_room() const;
+  // Changes how much work may be running or waiting. What was accepted before goes on.
+  void set_limit(size_t busy_max);
   // Waits for the work that was accepted, and refuses more.
   void stop();
 
@@ -32,8 +34,8 @@ class BlockingPool {
 
   const std::string name_;
   const size_t threads_max_;
-  const size_t busy_max_;
   mutable os::Mutex mutex_;
+  size_t busy_max_ GUARDED_BY(mutex_);
   std::condition_variable changed_;
   std::deque<std::function<void()>> accepted_ GUARDED_BY(mutex_);  // not yet picked up by a thread
   size_t busy_ GUARDED_BY(mutex_) = 0;                             // accepted or running

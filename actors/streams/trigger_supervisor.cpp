@@ -31,6 +31,7 @@ consumers::TriggerRunner::Services trigger_services(NodeContext& context, monito
           },
       .node_id = std::move(node_id),
       .idle_members = idle_members,
+      .memory = options.memory,
   };
 }
 

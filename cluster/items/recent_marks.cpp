@@ -7,7 +7,7 @@ namespace stator::cluster {
 
 void RecentMarks::entry(raft::Index index) {
   if (through_ == kNone || index != through_ + 1) {
-    marks_.clear();
+    clear();
     from_ = index - 1;
   }
   through_ = index;
@@ -18,16 +18,25 @@ void RecentMarks::add(std::string key, std::string value) {
 }
 
 void RecentMarks::push(Mark mark) {
+  bytes_ += mark.row.key.size() + mark.row.value.size();
   marks_.push_back(std::move(mark));
-  if (marks_.size() <= kRecentMarksMax) return;
-  from_ = std::max(from_, marks_.front().index);
+  for (; marks_.size() > kRecentMarksMax || bytes_ > kRecentMarkBytesMax; pop()) from_ = std::max(from_, marks_.front().index);
+}
+
+void RecentMarks::pop() {
+  bytes_ -= marks_.front().row.key.size() + marks_.front().row.value.size();
   marks_.pop_front();
+}
+
+void RecentMarks::clear() {
+  marks_.clear();
+  bytes_ = 0;
 }
 
 void RecentMarks::follow(const RecentMarks& newer) {
   if (newer.through_ == through_) return;
   if (through_ == kNone || newer.through_ == kNone || through_ > newer.through_ || through_ < newer.from_) {
-    marks_.clear();
+    clear();
     from_ = through_ = newer.from_;
   }
   const auto first = std::ranges::upper_bound(newer.marks_, through_, {}, &Mark::index);
@@ -36,17 +45,17 @@ void RecentMarks::follow(const RecentMarks& newer) {
 }
 
 void RecentMarks::forget() {
-  marks_.clear();
+  clear();
   if (through_ != kNone) from_ = through_ + 1;
 }
 
 void RecentMarks::drop_through(raft::Index index) {
-  for (; !marks_.empty() && marks_.front().index <= index; marks_.pop_front()) from_ = std::max(from_, marks_.front().index);
+  for (; !marks_.empty() && marks_.front().index <= index; pop()) from_ = std::max(from_, marks_.front().index);
 }
 
 bool RecentMarks::next(raft::Index settled, size_t rows_max, raft::Index& through, std::vector<MarkRow>& rows) {
   if (through_ == kNone || settled < from_) return false;
-  while (!marks_.empty() && marks_.front().index <= settled) marks_.pop_front();
+  while (!marks_.empty() && marks_.front().index <= settled) pop();
   through = std::min(through, through_);
   raft::Index last = 0;
   for (const Mark& mark : marks_) {

@@ -14,6 +14,7 @@
 namespace stator::cluster {
 
 inline constexpr size_t kRecentMarksMax = 2048;  // older ones are only in the rows
+inline constexpr size_t kRecentMarkBytesMax = size_t{256} * 1024;  // of their keys and values
 
 class RecentMarks {
  public:
@@ -38,8 +39,11 @@ class RecentMarks {
     MarkRow row;
   };
   void push(Mark mark);
+  void pop();
+  void clear();
 
   std::deque<Mark> marks_;
+  size_t bytes_ = 0;
   raft::Index from_ = kNone;  // the marks of all entries above it, up to through_, are here
   raft::Index through_ = kNone;
 };

@@ -22,7 +22,7 @@ inline constexpr uint64_t kReplayedCopyBytesMax = uint64_t{256} << 20U;
 // For a while, a replayed row is in the Raft log, in LevelDB's log and in a table file.
 inline constexpr uint64_t kReplayedCopies = 3;
 
-// The temporary space that replaying a replica needs beyond its own size and the disk's reserve. A replay cannot stop midway.
+// The temporary space that replaying a replica needs beyond its own size and the disk's reserve.
 uint64_t replay_overhead_bytes(uint64_t replica_bytes, uint64_t borrowable_bytes);
 
 // An estimate of the space that one replica takes, without compression.

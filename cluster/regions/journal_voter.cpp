@@ -39,6 +39,7 @@ raft::Node journal_raft(const model::Replication& replication, const JournalStat
   config.append_bytes_max = kJournalAppendBytes;
   config.inflight_bytes_max = 8 * 1024 * 1024;
   config.cached_log_bytes_max = 4 * 1024 * 1024;
+  config.applying_bytes_max = size_t{2} << 20U;  // all journals of a node may catch up at once
   raft::InitialState initial;
   initial.hard_state = stored.hard;
   initial.compacted_index = stored.truncated;

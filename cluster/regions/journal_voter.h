@@ -73,11 +73,15 @@ class JournalVoter {
   void saved();
   void writes_applied();
   void log_loaded(uint64_t id, std::vector<raft::Entry> entries);
+  // Drops applied entries from memory until `bytes_max` are left.
+  void evict_log(size_t bytes_max) { node_.evict(bytes_max, /*unapplied=*/false); }
 
   JournalOutputs take_outputs();
 
   const JournalProgress& applied() const { return log_.state().applied; }
   uint64_t stored_entries() const { return log_.state().last - log_.state().truncated; }
+  // Of the entries in memory.
+  uint64_t log_bytes() const { return node_.cached_bytes() + node_.applying_bytes(); }
   std::optional<uint16_t> leader() const;
   // The index of a committed entry that cannot be read, and at which applying has stopped; 0: none.
   raft::Index unreadable() const { return unreadable_; }

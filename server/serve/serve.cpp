@@ -145,7 +145,6 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   if (config.dev) options.store.log.write_buffer_bytes = size_t{4} * 1024 * 1024;
   options.store.stripes.writers = plan.item_writers;
   options.changes_in_memory_bytes = plan.stream_bytes;
-  options.bulk_puts_max = plan.bulk_puts;
   options.keeps_start_reserve = !config.in_memory;
   options.splits = {uint64_t{config.split_mib} * 1024 * 1024, config.split_calls.value_or(0), !config.split_calls};
   if (!config.cluster) options.splits.partitions_max = plan.table_partitions;
@@ -370,7 +369,7 @@ class ServerProcess {
     if (config_.cluster) add_cluster_options(options);
     const consumers::TriggerRules rules{config_.trigger_exec, config_.trigger_hosts,
                                         environment_without_secrets(config_.security, keys_.get())};
-    options.triggers = {rules, find_kinesis_service(config_.kinesis_endpoint, environment_variable), &guard_};
+    options.triggers = {rules, find_kinesis_service(config_.kinesis_endpoint, environment_variable), &guard_, options.memory->background};
     auto node = actors::Node::start(options, metrics_);
     if (!node && encryption_) encryption_->undo_if_unused();
     if (!node) return model::Failure(node.error());
@@ -430,7 +429,7 @@ class ServerProcess {
     });
     home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
     running_ = node_.get();
-    disk_->set_waiting(config_.cluster && config_.disk_reserve_mib != 0);
+    disk_->set_waiting(config_.disk_reserve_mib != 0);
     console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required(), config_.in_memory});
     publish_ports(config_, api_->port(), *admin_, instance_);
     record_.add_addresses(local_url(config_, api_->port()), local_url(config_, admin_->port()), instance_);

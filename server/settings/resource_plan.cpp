@@ -60,6 +60,7 @@ actors::MemoryShares plan_shares(const PlanInput& input) {
   shares.retries = 2 * unit;
   shares.regions = input.has_region ? 2 * unit : 1;  // a folder with global tables may be started without its region
   shares.catch_up = shares.log_cache = shares.indexes = unit;
+  shares.background = memory / 32;
   shares.storage = std::max(memory - std::min(memory, shares.total()), kStorageBytesMin);
   return shares;
 }
@@ -127,8 +128,6 @@ ResourcePlan plan_resources(const PlanInput& input) {
   plan.memory = plan_shares(input);
   plan.stream_bytes = std::clamp(memory / 4, 16 * kPlanMib, 256 * kPlanMib);
   plan_descriptors(input, plan_storage(input, plan), plan);
-  constexpr uint64_t kBulkPutBytesMax = 80 * kPlanMib;  // with the largest items
-  plan.bulk_puts = static_cast<unsigned>(std::clamp<uint64_t>(memory / 6 / kBulkPutBytesMax, 1, 8));
   return plan;
 }
 

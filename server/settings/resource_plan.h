@@ -37,7 +37,6 @@ struct ResourcePlan {
   actors::MemoryShares memory;
   uint64_t stream_bytes = 0;  // of stream records, where the data is in memory
   unsigned connections = 0;
-  unsigned bulk_puts = 1;  // that run at once
 };
 
 struct PlanInput {

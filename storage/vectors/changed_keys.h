@@ -2,6 +2,8 @@
 // graph or a search. Thread-safe.
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -21,6 +23,11 @@ class ChangedKeys {
     uint64_t number = 0;
   };
 
+  // `total` counts the bytes of all lists of the node, and outlives this. Beyond `total_max`, long lists become incomplete.
+  ChangedKeys(std::atomic<uint64_t>& total, uint64_t total_max)
+      : total_(total), total_max_(std::max<uint64_t>(total_max, kBytesMax)) {}
+  ~ChangedKeys() { stop(); }
+
   // Forgets all keys. The list is complete from start() until stop(), or until it exceeds its bound.
   void start() { reset(true); }
   void stop() { reset(false); }
@@ -32,8 +39,8 @@ class ChangedKeys {
   // REQUIRES: reads already see the change.
   void add(const std::string& key) {
     const os::MutexLock lock(mutex_);
-    if (complete_ && keys_.insert_or_assign(key, ++changes_).second) bytes_ += kKeyOverhead + key.size();
-    if (bytes_ > kBytesMax) complete_ = false;
+    if (complete_ && keys_.insert_or_assign(key, ++changes_).second) set_bytes(bytes_ + kKeyOverhead + key.size());
+    if (bytes_ > (total_ > total_max_ ? kAssuredBytes : kBytesMax)) complete_ = false;
   }
 
   std::vector<Change> first(size_t count) const {
@@ -49,7 +56,7 @@ class ChangedKeys {
     const auto found = keys_.find(change.key);
     if (found == keys_.end() || found->second != change.number) return;
     keys_.erase(found);
-    bytes_ -= kKeyOverhead + change.key.size();
+    set_bytes(bytes_ - kKeyOverhead - change.key.size());
   }
 
   // Returns nothing if the list is not complete.
@@ -63,15 +70,23 @@ class ChangedKeys {
 
  private:
   static constexpr size_t kBytesMax = 8 * 1024 * 1024;
+  static constexpr size_t kAssuredBytes = size_t{64} * 1024;
   static constexpr size_t kKeyOverhead = 80;
 
   void reset(bool complete) {
     const os::MutexLock lock(mutex_);
     keys_.clear();
-    bytes_ = 0;
+    set_bytes(0);
     complete_ = complete;
   }
 
+  void set_bytes(size_t bytes) REQUIRES(mutex_) {
+    total_ += bytes - bytes_;
+    bytes_ = bytes;
+  }
+
+  std::atomic<uint64_t>& total_;
+  const uint64_t total_max_;
   mutable os::Mutex mutex_;
   std::map<std::string, uint64_t> keys_ GUARDED_BY(mutex_);  // to the number of the last change
   uint64_t changes_ GUARDED_BY(mutex_) = 0;

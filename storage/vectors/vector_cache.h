@@ -80,8 +80,9 @@ class VectorCache {
   const model::GlobalIndex index_;
   const PartitionId partition_;
   const SpaceId space_;
-  ChangedKeys changed_;
-  mutable ChangedKeys crowded_;  // entries for which searches have asked for floats
+  ChangedKeys changed_{totals_.changed_key_bytes, services_.options.memory_bytes / 8};
+  // The entries for which searches have asked for floats.
+  mutable ChangedKeys crowded_{totals_.changed_key_bytes, services_.options.memory_bytes / 8};
 
   // Searches enter the gate, and read vectors_ only if it is searchable. Steps enter it to change what searches read.
   mutable os::ReadWriteGate gate_;

@@ -42,6 +42,7 @@ struct VectorCacheStatus {
 
 struct VectorTotals {
   std::atomic<uint64_t> bytes = 0;
+  std::atomic<uint64_t> changed_key_bytes = 0;
   std::atomic<uint64_t> vectors = 0;
   std::atomic<uint64_t> backlog = 0;
   std::atomic<uint64_t> partitions_on_disk = 0;

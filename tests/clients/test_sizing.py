@@ -14,7 +14,7 @@ def logged_plan(log_path):
 
 def test_threads_and_buffers_follow_the_settings(own_server, tmp_path):
     server = own_server(data_dir=tmp_path, args=["--cores", "6", "--memory", "2 GB"])
-    assert logged_plan(server.log_path)["write_buffer_mib"] == "235"
+    assert logged_plan(server.log_path)["write_buffer_mib"] == "219"
     names = [path.read_text().strip() for path in pathlib.Path(f"/proc/{server.pid}/task").glob("*/comm")]
     assert sorted(name for name in names if name.startswith("http-")) == ["http-0", "http-1", "http-2"]
     assert names.count("reader") == 3

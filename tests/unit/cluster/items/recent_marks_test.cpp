@@ -105,5 +105,18 @@ TEST(RecentMarks, NothingIsLeftOut) {
   }
 }
 
+TEST(RecentMarks, LargeMarksAreLeftToTheRowsSooner) {
+  RecentMarks marks;
+  for (const raft::Index index : {1U, 2U}) {
+    marks.entry(index);
+    marks.add("key", std::string(kRecentMarkBytesMax / 2, 'v'));
+  }
+  raft::Index through = 2;
+  std::vector<MarkRow> rows;
+  EXPECT_FALSE(marks.next(0, 8, through, rows));
+  EXPECT_TRUE(marks.next(1, 8, through, rows));
+  EXPECT_EQ(rows.size(), 1U);
+}
+
 }  // namespace
 }  // namespace stator::cluster

@@ -39,7 +39,7 @@ TEST(ResourcePlan, ThreadsFollowTheCoresUpToALimit) {
 }
 
 TEST(ResourcePlan, BuffersFollowTheMemory) {
-  const std::map<uint64_t, uint64_t> buffers{{64, 16}, {256, 16}, {1024, 91}, {2048, 235}, {8192, 256}, {1'000'000, 256}};
+  const std::map<uint64_t, uint64_t> buffers{{64, 16}, {256, 16}, {1024, 83}, {2048, 219}, {8192, 256}, {1'000'000, 256}};
   for (const auto& [memory, buffer] : buffers) EXPECT_EQ(plan_of_machine(2, memory).write_buffer_bytes, mebibytes(buffer));
   EXPECT_EQ(plan_resources({.resources = {2, mebibytes(8192)}, .in_memory = true}).write_buffer_bytes, mebibytes(16));
   EXPECT_EQ(plan_of_machine(2, 64).memory.requests, mebibytes(32));
@@ -71,7 +71,7 @@ TEST(ResourcePlan, TablesGetTheDescriptorsThatConnectionsLeave) {
   EXPECT_EQ(plan_of_machine(2, 8192, 1024).open_tables, 500U);
   EXPECT_EQ(plan_of_machine(2, 8192, 13'048).connections, 10'000U);
   EXPECT_EQ(plan_of_machine(2, 8192, 13'048).open_tables, 1'500U);
-  EXPECT_EQ(plan_of_machine(2, 8192, UINT64_MAX).open_tables, 21'361U);
+  EXPECT_EQ(plan_of_machine(2, 8192, UINT64_MAX).open_tables, 19'786U);
 }
 
 TEST(MemorySize, IsReadAsPeopleTypeIt) {
