@@ -36,10 +36,15 @@ std::string name_the_database(std::string_view path) {
   return fmt::format("This server has a database for each access key: call /databases/KEY{} on its endpoint", path);
 }
 
-std::string access_key_of(const net::HttpRequest& request) {
+// The endpoint's path comes first, for programs whose access key is fixed.
+std::string database_key_of(const net::HttpRequest& request) {
+  const std::string_view target = request.target();
+  if (target.starts_with(kDatabasesPath) && target.substr(kDatabasesPath.size()).starts_with('/')) {
+    const std::string_view rest = target.substr(kDatabasesPath.size() + 1);
+    return api::percent_decoded(rest.substr(0, rest.find_first_of("/?")));
+  }
   if (const auto authorization = request.header("authorization"))
     return std::string(net::credential_scope(*authorization).access_key);
-  const std::string_view target = request.target();
   const std::string credential =
       api::percent_decoded(net::query_parameter(target.substr(std::min(target.find('?'), target.size())), "X-Amz-Credential"));
   return credential.substr(0, credential.find('/'));
@@ -125,13 +130,13 @@ class DatabaseRouter final : public net::HttpHandler {
     const std::string_view path = std::string_view(target).substr(0, target.find('?'));
     if (is_closed_) return exchange.respond(net::admin_error(503, "The server is stopping"));
     if (request.method == net::Method::kOther) return exchange.respond(net::admin_error(405, "Use GET or POST"));
-    if (!request.header("x-amz-target")) {
+    if (!request.header("x-amz-target") && request.method != net::Method::kOptions) {
       if (path.starts_with(kDatabasesPath))
         return administer(std::move(exchange), path.substr(kDatabasesPath.size()), target.substr(path.size()));
       if (std::ranges::count(kRelayedAdminPaths, path) != 0)
         return exchange.respond(net::admin_error(404, name_the_database(path)));
     }
-    const auto database = open(access_key_of(request));
+    const auto database = open(database_key_of(request));
     if (!database) return exchange.respond(database_refusal(database.error()));
     (*database)->relay(std::move(exchange));
   }

@@ -57,6 +57,20 @@ TEST(TableDefinitions, FunctionsAreResolvedFromDefaults) {
     EXPECT_THAT(table_named_by(expression), testing::HasSubstr(R"("TableName":")" + std::string(name) + '"')) << expression;
 }
 
+TEST(TableDefinitions, AnUnknownValueOfTerraformMattersOnlyIfItIsNeeded) {
+  const auto planned_with = [](const std::string& unknown) {
+    return requests_of_template(R"({"terraform_version": "1", "planned_values": {"root_module": {"resources": [
+      {"address": "t", "mode": "managed", "type": "aws_dynamodb_table", "values": {"name": "abc", "hash_key": "id",
+       "billing_mode": "PAY_PER_REQUEST", "attribute": [{"name": "id", "type": "S"}]}}]}},
+      "resource_changes": [{"address": "t", "change": {"after_unknown": {")" +
+                                unknown + R"(": true}}}]})");
+  };
+  for (const char* name : {"arn", "ttl", "read_capacity", "stream_view_type", "global_secondary_index", "tags_all"})
+    EXPECT_THAT(planned_with(name), testing::HasSubstr(R"("TableName":"abc")")) << name;
+  for (const std::string name : {"name", "range_key", "attribute", "stream_enabled", "local_secondary_index"})
+    EXPECT_THAT(planned_with(name), testing::HasSubstr("t." + name + " is not known"));
+}
+
 TEST(TableDefinitions, WhatCannotBeResolvedHasItsLine) {
   const std::pair<const char*, const char*> cases[] = {
       {"!Ref Open", "file:5: cannot resolve the parameter 'Open': give --init-parameter Open=VALUE"},
