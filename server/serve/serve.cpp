@@ -369,7 +369,8 @@ class ServerProcess {
     if (config_.cluster) add_cluster_options(options);
     const consumers::TriggerRules rules{config_.trigger_exec, config_.trigger_hosts,
                                         environment_without_secrets(config_.security, keys_.get())};
-    options.triggers = {rules, find_kinesis_service(config_.kinesis_endpoint, environment_variable), &guard_, options.memory->background};
+    options.triggers = {rules, find_kinesis_service(config_.kinesis_endpoint, environment_variable), &guard_,
+                        options.memory->background};
     auto node = actors::Node::start(options, metrics_);
     if (!node && encryption_) encryption_->undo_if_unused();
     if (!node) return model::Failure(node.error());
