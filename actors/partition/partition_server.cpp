@@ -274,8 +274,7 @@ void PartitionServer::write(const Routes& routes, PartitionPort& port, const Par
   }
   if (!std::holds_alternative<cluster::action::ClientWrite>(write.action)) return write.done(api::consistency_is_changing());
   if (!port.leads()) return write.done(api::not_leading("This replica does not lead its partition"));
-  // A journal is applied in order, so not even a deletion can pass the writes that wait for room.
-  if (auto refused = port.room->refuse({})) return write.done(api::Failure(std::move(*refused)));
+  if (auto refused = port.room->refuse_in_journal(0)) return write.done(api::Failure(std::move(*refused)));
   if (auto running = check_journal(*call.table); !running) return write.done(api::Failure(std::move(running).error()));
   const bool in_batch = call.operation().kind() == api::OperationKind::kBatch;
   if (call.trace) call.trace->enter(model::RequestPhase::kReplication, os::WorkClock::now());
@@ -305,7 +304,9 @@ void PartitionServer::serve_journal(const Routes& routes, const std::shared_ptr<
     return strong_->call_voter(*routes.ports.get(call->partition), *call, std::move(done));
   PartitionPort& port = *routes.port(call->partition);
   if (port.upkeep->has_full_backlog()) return done(api::service_unavailable("Too many writes wait for global indexes", 100));
-  if (auto refused = port.leads() ? port.room->refuse({}) : std::nullopt) return done(api::Failure(std::move(*refused)));
+  const size_t bytes = static_cast<const api::JournalRequest&>(*call->request).bytes.size();
+  if (auto refused = port.leads() ? port.room->refuse_in_journal(bytes) : std::nullopt)
+    return done(api::Failure(std::move(*refused)));
   // The replica answers with the outcome for the entry's client, which may be an error. Its own errors are all retriable.
   auto acknowledge = [done = std::move(done)](api::Result<api::Answer> result) mutable {
     done(result.ok() || !api::is_retriable(result.error()) ? api::Answer(api::ItemAnswer{}) : std::move(result));

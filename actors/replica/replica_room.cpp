@@ -28,6 +28,12 @@ std::optional<api::Error> ReplicaRoom::refuse(const cluster::SpaceEffect& effect
   return std::nullopt;
 }
 
+std::optional<api::Error> ReplicaRoom::refuse_in_journal(uint64_t bytes) {
+  const bool exhausted = majority_ == cluster::DiskRoom::kExhausted;
+  if (!exhausted && (!disk_.was_low() || disk_.claim(bytes, disk_.reserve() / 2))) return std::nullopt;
+  return no_disk_room(disk_.was_low(), "half of the reserve is used, so strongly consistent tables refuse deletions too");
+}
+
 bool ReplicaRoom::admit(raft::Append& append, raft::Index last_index) {
   uint64_t bytes = 0;
   if (append.prev_index <= last_index) {  // otherwise Raft rejects it

@@ -21,6 +21,8 @@ class ReplicaRoom final : public cluster::SpaceRules {
 
   bool is_short() override { return disk_.was_low() || majority_ != cluster::DiskRoom::kAmple || over_limit_; }
   std::optional<api::Error> refuse(const cluster::SpaceEffect& effect) override;
+  // The same for any write of a journal. A deletion cannot overtake the entries before it, so all may use half of the reserve.
+  std::optional<api::Error> refuse_in_journal(uint64_t bytes);
   // Why the table may not grow; empty if it may.
   std::string limit_message() const { return *limit_message_.get(); }
 
