@@ -6,9 +6,9 @@ import random
 import shutil
 
 import pytest
-from harness import commands, raw_http, tables
+from harness import commands, raw_http, regions, tables
 from harness.nodes import Place
-from harness.waiting import wait_until
+from harness.waiting import during, wait_until
 
 MIB = 1024 * 1024
 RESERVE_MIB = 48
@@ -222,3 +222,50 @@ def test_a_shorter_index_key_frees_nothing(own_server, tmp_path):
     server.start()
     assert tables.refusal(server.client().put_item, TableName=table, Item=key(1) | {"stage": {"S": "done"}})[2] == 503
     server.client().put_item(TableName=table, Item=key(1) | {"stage": {"S": "pending"}})
+
+
+@pytest.mark.parametrize("cores", ["2", "4"])
+def test_a_single_process_reads_without_a_free_byte_and_then_needs_no_restart(small_disks, own_server, cores):
+    disk = small_disks("disk", 300)
+    server = own_server(data_dir=disk.folder / "data", args=["--disk-reserve", str(RESERVE_MIB), "--cores", cores])
+    client = server.client(attempts=10)
+    table = tables.create(client, **STREAM)
+    client.put_item(TableName=table, Item=key("first"))
+
+    def has_met_the_full_disk():
+        """Changes of the metadata are never refused, so they reach the disk."""
+        disk.fill(leave=0)
+        with contextlib.suppress(TimeoutError):
+            tags = [{"Key": str(n), "Value": tables.unique_name() * 3} for n in range(40)]
+            raw_http.call(server.port, "TagResource", {"ResourceArn": arn, "Tags": tags}, timeout=1)
+        return "No space left" in server.log_path.read_text()
+
+    arn = client.describe_table(TableName=table)["Table"]["TableArn"]
+    wait_until(has_met_the_full_disk, "a write finds no room")
+    for _ in during(2, 0.02):
+        has_met_the_full_disk()
+        assert "Item" in client.get_item(TableName=table, Key=key("first"), ConsistentRead=True)
+    disk.empty()
+    wait_until(lambda: raw_http.call(server.port, "PutItem", {"TableName": table, "Item": key("last")}).status == 200, "it writes again")
+    server.kill()
+    server.start()
+    assert len(tables.scan_all(client, table, ConsistentRead=True)) == 2
+
+
+def test_items_of_a_strong_table_are_deleted_while_all_regions_are_full(small_disks):
+    disk = small_disks("disk", 1200)
+    with contextlib.ExitStack() as stack:
+        sites = [regions.Region(name, data_dir=disk.folder / name) for name in (regions.EAST, regions.WEST, regions.SOUTH)]
+        for region in sites:
+            stack.callback(region.end)
+            region.start()
+        regions.pair(*sites)
+        east, west = (region.client(attempts=10) for region in sites[:2])
+        table = tables.create(east)
+        regions.make_strong(east, table, [regions.WEST], regions.SOUTH)
+        east.put_item(TableName=table, Item=key(1))
+        wait_until(lambda: disk.fill(leave=240 * MIB) or all(region.metric("stator_disk_full") for region in sites), "all are full")
+        for _ in during(0.5, 0.1):  # until the voters have noticed
+            assert raw_http.call(sites[0].port, "PutItem", {"TableName": table, "Item": key(2)}).status == 503
+        east.delete_item(TableName=table, Key=key(1))
+        assert tables.scan_all(west, table, ConsistentRead=True) == []
