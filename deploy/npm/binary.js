@@ -6,7 +6,8 @@ const path = require("node:path");
 const { builtFor } = require("./package.json");
 const { ServerError } = require("./server_error.js");
 
-const USE_CONTAINER = "Run your tests in a Debian container such as node:22, or use Stator's Docker image";
+const USE_CONTAINER =
+  "Run your tests in a Debian container such as node:22, or start Stator's image with --database-per-key and set STATOR_TEST_SERVER";
 
 /** Returns how this machine differs from the package's, and the remedy. */
 function mismatch() {

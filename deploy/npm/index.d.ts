@@ -7,8 +7,12 @@ export interface ServerOptions {
   dataDir?: string;
   /** The default is a free port, which a later start() keeps. */
   port?: number;
-  /** A file or folder with the tables and data to start with. */
-  init?: string;
+  /** Files or folders with the tables and data to start with. */
+  init?: string | readonly string[];
+  /** The region of clients. The default is us-east-1. */
+  region?: string;
+  /** The keys of clients. The default is "any" for both. */
+  credentials?: ClientConfig["credentials"];
   /** Allows reset() and addFault(). */
   dev?: boolean;
   /** Further options of `stator serve`, as in ["--throttling", "on"]. */
@@ -16,12 +20,14 @@ export interface ServerOptions {
 }
 
 /** The options of stator() in "stator/vitest" and "stator/jest". `init` is relative to the root of the project. */
-export interface RunnerOptions extends Pick<ServerOptions, "init" | "args"> {
+export interface RunnerOptions extends Pick<ServerOptions, "init" | "args" | "region" | "credentials"> {
   /** Resets the server before each test, which is the default, or only before each file. */
   reset?: "test" | "file";
+  /** Overrides the AWS settings of the whole run, which is the default, or only of this project's test files. */
+  scope?: "run" | "project";
 }
 
-export type FaultKind = "throttle" | "error" | "latency" | "unprocessed" | "conflict" | "index-lag" | "slow-status";
+export type FaultKind = "throttle" | "error" | "latency" | "unprocessed" | "conflict" | "index-lag" | "slow-status" | "hold-expiry";
 
 export interface FaultOptions {
   table?: string;
@@ -80,7 +86,7 @@ export class Server {
   /** Variables that lead SDKs to this server, for example in a child process. */
   environment(): Record<string, string>;
 
-  /** Deletes all tables, triggers and faults, and loads `init` again. */
+  /** Returns to the tables and data of `init`, and ends all faults. */
   reset(): Promise<void>;
   /** Injects a fault from now on, and returns its id. */
   addFault(kind: FaultKind, options?: FaultOptions): Promise<number>;
@@ -92,3 +98,6 @@ export class Server {
 
 /** The server of the current vitest or jest worker. It throws unless the runner's configuration calls stator(). */
 export function testServer(): Server;
+
+/** Overrides the option `reset` for the current test file. Call it outside of the tests. */
+export function resetBefore(each: "test" | "file"): void;

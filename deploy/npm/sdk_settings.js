@@ -1,27 +1,32 @@
 // The settings that lead AWS's SDKs to an endpoint, whatever the user's variables and ~/.aws/config say.
+/** @typedef {Pick<import("./index.js").ServerOptions, "region" | "credentials">} Identity */
 const REGION = "us-east-1";
-const DUMMY_KEY = "any";
+const DUMMY_KEYS = { accessKeyId: "any", secretAccessKey: "any" };
 // These would bring in another identity.
 const CONFLICTING = ["AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN"];
 
 /**
  * @param {string} endpoint
+ * @param {Identity} identity
  * @returns {import("./index.js").ClientConfig}
  */
-function clientConfig(endpoint) {
-  const credentials = { accessKeyId: DUMMY_KEY, secretAccessKey: DUMMY_KEY };
-  return { endpoint, region: REGION, credentials, useFipsEndpoint: false, useDualstackEndpoint: false };
+function clientConfig(endpoint, { region = REGION, credentials = DUMMY_KEYS }) {
+  return { endpoint, region, credentials: { ...credentials }, useFipsEndpoint: false, useDualstackEndpoint: false };
 }
 
-/** @param {string} endpoint */
-function clientEnvironment(endpoint) {
+/**
+ * @param {string} endpoint
+ * @param {Identity} identity
+ */
+function clientEnvironment(endpoint, identity) {
+  const { region, credentials } = clientConfig(endpoint, identity);
   return {
     AWS_ENDPOINT_URL_DYNAMODB: endpoint,
     AWS_ENDPOINT_URL_DYNAMODB_STREAMS: endpoint,
-    AWS_ACCESS_KEY_ID: DUMMY_KEY,
-    AWS_SECRET_ACCESS_KEY: DUMMY_KEY,
-    AWS_REGION: REGION,
-    AWS_DEFAULT_REGION: REGION,
+    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+    AWS_REGION: region,
+    AWS_DEFAULT_REGION: region,
     AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: "false",
     AWS_USE_FIPS_ENDPOINT: "false",
     AWS_USE_DUALSTACK_ENDPOINT: "false",
@@ -31,10 +36,11 @@ function clientEnvironment(endpoint) {
 /**
  * @param {NodeJS.ProcessEnv} environment
  * @param {string} endpoint
+ * @param {Identity} identity
  */
-function redirect(environment, endpoint) {
+function redirect(environment, endpoint, identity) {
   for (const name of CONFLICTING) delete environment[name];
-  Object.assign(environment, clientEnvironment(endpoint));
+  Object.assign(environment, clientEnvironment(endpoint, identity));
 }
 
 module.exports = { clientConfig, clientEnvironment, redirect };

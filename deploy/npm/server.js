@@ -1,15 +1,14 @@
 // A server through its restarts, and the calls of its admin port. index.d.ts documents the methods.
+/** @import { SharedDatabase } from "./shared_database.js" */
 /** @import * as types from "./index.js" */
-const { once } = require("node:events");
 const { readFileSync, statSync } = require("node:fs");
-const { request } = require("node:http"); // Tests often replace fetch().
 const { text } = require("node:stream/consumers");
-const { checkNames } = require("./options.js");
+const { adminCall } = require("./admin_call.js");
+const { checkNames, checkValues } = require("./options.js");
+const { warnOnce } = require("./run_notes.js");
 const { clientConfig, clientEnvironment } = require("./sdk_settings.js");
 const { ServerError } = require("./server_error.js");
 const { ServerProcess } = require("./server_process.js");
-
-const ADMIN_TIMEOUT_MS = 600_000;
 
 /** A server inherits STATOR_ADMIN_TOKEN_FILE, and then requires that token. */
 function adminHeaders() {
@@ -28,32 +27,40 @@ function adminHeaders() {
 class Server {
   #args;
   #port;
+  #identity;
+  #shared;
   /** @type {Record<string, string>} */
   #adminHeaders = {};
-  /** @type {ServerProcess | undefined} */
+  /** @type {ServerProcess | SharedDatabase | undefined} */
   #process;
   /** @type {{endpoint: string, adminUrl: string} | undefined} */
   #addresses;
   /** @type {Promise<unknown>} */
   #lastTransition = Promise.resolve();
 
-  /** @param {types.ServerOptions} options */
-  constructor(options = {}) {
-    checkNames(options, ["inMemory", "dataDir", "port", "init", "dev", "args"]);
+  /**
+   * @param {types.ServerOptions} options
+   * @param {SharedDatabase} [shared] The runners' setups pass it in place of a process.
+   */
+  constructor(options = {}, shared) {
+    checkNames(options, ["inMemory", "dataDir", "port", "init", "dev", "args", "region", "credentials"]);
     const { inMemory, dataDir, port = 0, init, dev, args = [] } = options;
     if (inMemory && dataDir !== undefined) throw new TypeError("Give inMemory or dataDir, not both.");
-    if (!Array.isArray(args)) throw new TypeError('args must be an array, as in ["--throttling", "on"].');
+    checkValues(options);
+    this.#identity = options;
+    this.#shared = shared;
     this.#port = String(port);
     this.#args = [...args, ...(inMemory ? ["--in-memory"] : ["--data-dir", dataDir ?? "stator-data"])];
-    if (init) this.#args.push("--init", init);
+    for (const one of [init || []].flat()) this.#args.push("--init", one);
     if (dev) this.#args.push("--dev");
   }
 
   async start() {
     await this.#transition(async () => {
       if (this.running) return;
-      this.#adminHeaders = adminHeaders();
-      this.#process = new ServerProcess(["--host", "127.0.0.1", "--port", this.#port, "--admin-port", "0", ...this.#args]);
+      this.#adminHeaders = this.#shared ? {} : adminHeaders();
+      this.#process =
+        this.#shared ?? new ServerProcess(["--host", "127.0.0.1", "--port", this.#port, "--admin-port", "0", ...this.#args]);
       this.#addresses = await this.#process.ready();
       this.#port = new URL(this.endpoint).port;
     });
@@ -85,11 +92,11 @@ class Server {
   }
 
   clientConfig() {
-    return clientConfig(this.endpoint);
+    return clientConfig(this.endpoint, this.#identity);
   }
 
   environment() {
-    return clientEnvironment(this.endpoint);
+    return clientEnvironment(this.endpoint, this.#identity);
   }
 
   async reset() {
@@ -100,7 +107,9 @@ class Server {
   async addFault(kind, options = {}) {
     checkNames(options, ["table", "operation", "rate", "seed", "delayMs", "count"]);
     const { delayMs, ...fields } = options;
-    return (await this.#admin("POST", "/faults", { kind, ...fields, delay_ms: delayMs })).id;
+    const { id, warning } = await this.#admin("POST", "/faults", { kind, ...fields, delay_ms: delayMs });
+    if (warning) warnOnce(warning);
+    return id;
   }
 
   async faults() {
@@ -112,6 +121,14 @@ class Server {
   /** @param {number} [id] */
   async clearFaults(id) {
     await this.#admin("POST", "/faults/clear", { id });
+  }
+
+  /**
+   * Reads an admin route for the runners' setups. It only explains failures, so it gives an empty object instead of causing one.
+   * @param {string} route
+   */
+  diagnosis(route) {
+    return this.#admin("GET", route).catch(() => ({}));
   }
 
   /**
@@ -138,15 +155,10 @@ class Server {
     const url = this.adminUrl + route;
     // Another worker's server may have the port by now.
     if (!this.running) throw new ServerError(`${method} ${route}: the server has ended:\n${this.log()}`);
-    // The global agent may use a proxy.
-    const call = request(url, { method, agent: false, headers: this.#adminHeaders, timeout: ADMIN_TIMEOUT_MS });
-    call.on("timeout", () => call.destroy(new Error(`no response after ${ADMIN_TIMEOUT_MS / 1000} s`)));
-    const [response] = await once(call.end(JSON.stringify(body)), "response").catch((cause) => {
-      throw new ServerError(`${method} ${route}: ${cause.message}:\n${this.log()}`, { cause });
+    const response = await adminCall(method, url, this.#adminHeaders, body).catch((cause) => {
+      throw new ServerError(`${method} ${route}: ${cause.message}${cause.code ? `:\n${this.log()}` : ""}`, { cause });
     });
-    const content = await text(response);
-    if (response.statusCode === 200) return JSON.parse(content);
-    throw new ServerError(`${method} ${route}: ${content.startsWith("{") ? JSON.parse(content).message : content}`);
+    return JSON.parse(await text(response));
   }
 }
 

@@ -12,7 +12,6 @@ const START_TIMEOUT_MS = 120_000;
 const STOP_TIMEOUT_MS = 30_000;
 const LOG_TAIL_BYTES = 16_384;
 const LOG_TAIL_LINES = 20;
-const BANNER = /^ +endpoint +(\S+)$.*^ +metrics +(\S+)\/metrics$.*^Ctrl-C.*\n/ms;
 
 /** The log is a file, since a pipe would fill up and block the server while Node.js is busy or stopped in a debugger. */
 function openUnnamedFile() {
@@ -20,19 +19,6 @@ function openUnnamedFile() {
   const file = openSync(name, "wx+", 0o600);
   unlinkSync(name);
   return file;
-}
-
-/**
- * A killed process or a terminated worker thread runs no exit handler, but its pipes close. A shell waits for that.
- * @param {import("node:child_process").ChildProcess} child
- */
-function endWithParent(child) {
-  const watchdog = spawn("/bin/sh", ["-c", `read line; kill ${child.pid}`], {
-    stdio: ["pipe", "ignore", "ignore"],
-    detached: true,
-  });
-  watchdog.unref();
-  child.once("exit", () => watchdog.kill("SIGKILL"));
 }
 
 class ServerProcess {
@@ -48,8 +34,9 @@ class ServerProcess {
     const program = binary();
     this.#logFile = openUnnamedFile();
     // It is detached because Ctrl-C is meant for the parent, which may still need the server to clean up.
-    this.#child = spawn(program, ["serve", ...args], { stdio: ["ignore", "pipe", this.#logFile], detached: true });
-    if (this.#child.pid) endWithParent(this.#child);
+    // The pipe on its input also closes when a worker thread is terminated.
+    const words = ["serve", "--output=json", "--exit-with-parent", ...args];
+    this.#child = spawn(program, words, { stdio: ["pipe", "pipe", this.#logFile], detached: true });
     this.#exit = new Promise((resolve) => {
       this.#child.once("error", (error) => resolve(error.message));
       this.#child.once("exit", (code, signal) => resolve(signal ?? `exit code ${code}`));
@@ -73,10 +60,11 @@ class ServerProcess {
       let printed = "";
       stdout.on("data", (chunk) => {
         printed += chunk;
-        const match = BANNER.exec(printed);
-        if (!match) return;
+        const line = /^(\{.*)\n/m.exec(printed);
+        if (!line) return;
         stdout.removeAllListeners("data").unref();
-        resolve({ endpoint: match[1], adminUrl: match[2] });
+        const { endpoint, admin_url: adminUrl } = JSON.parse(line[1]);
+        resolve({ endpoint, adminUrl });
       });
       this.#exit.then((exit) => {
         const cause = this.#child.killed ? `not ready after ${START_TIMEOUT_MS / 1000} s` : exit;

@@ -1,11 +1,15 @@
-// What the setups for vitest and jest share: a server for each worker, and the rule for resetting it.
+// What the setups for vitest and jest share: a server for each worker, and the environment that leads to it.
 /** @import { RunnerOptions } from "./index.js" */
+const { randomUUID } = require("node:crypto");
+const { existsSync } = require("node:fs");
 const path = require("node:path");
-const { binary } = require("./binary.js");
-const { checkNames } = require("./options.js");
+const { checkRunnerOptions } = require("./options.js");
+const { beginNotes } = require("./run_notes.js");
 const { redirect } = require("./sdk_settings.js");
 const { Server } = require("./server.js");
 const { ServerError } = require("./server_error.js");
+const { SharedDatabase } = require("./shared_database.js");
+const { TestFile } = require("./test_file.js");
 
 // The runners may load this module again for each test file, so its state is kept in properties of `process`.
 const SERVERS = Symbol.for("stator.servers");
@@ -19,12 +23,9 @@ const NO_SERVER =
  * @param {RunnerOptions} options
  */
 function prepareRun(options) {
-  checkNames(options, ["init", "args", "reset"]);
-  if (![undefined, "test", "file"].includes(options.reset)) {
-    throw new TypeError(`Stator's option reset must be "test" or "file", not ${JSON.stringify(options.reset)}.`);
-  }
-  binary(); // An unsupported platform is reported once, and not for each file.
-  redirect(process.env, NO_SERVER);
+  checkRunnerOptions(options);
+  beginNotes();
+  if (options.scope !== "project") redirect(process.env, NO_SERVER, options);
 }
 
 /**
@@ -35,41 +36,48 @@ function serverOfWorker(options) {
   /** @type {Map<string, Server>} */
   const servers = Reflect.get(process, SERVERS) ?? new Map();
   const key = JSON.stringify(options);
-  const server = servers.get(key) ?? new Server(options);
+  const shared = process.env.STATOR_TEST_SERVER;
+  const server = servers.get(key) ?? new Server(options, shared ? new SharedDatabase(shared, randomUUID()) : undefined);
   Reflect.set(process, SERVERS, servers.set(key, server));
   return server;
 }
 
 /**
- * Leads a test file to a fresh server, and returns the function to await before each of its tests.
+ * Leads a test file to a fresh server.
  * @param {RunnerOptions} options
- * @param {string} root The folder of the project.
+ * @param {string[]} roots The folders that `init` may be relative to. The first that has it counts.
  * @param {NodeJS.Process} testProcess The object `process` that the file sees. In jest, it is a copy.
- * @returns {Promise<(group?: object) => Promise<unknown>>} Tests that run concurrently pass the same group.
  */
-async function prepareFile({ init, args, reset = "test" }, root, testProcess) {
-  const server = serverOfWorker({ inMemory: true, dev: true, init: init && path.resolve(root, init), args });
-  const refresh = () => (server.running ? server.reset() : server.start());
-  let fresh = refresh();
-  await fresh;
-  redirect(testProcess.env, server.endpoint);
+async function prepareFile(options, roots, testProcess) {
+  checkRunnerOptions(options);
+  const { args, region, credentials, reset = "test" } = options;
+  const init = [options.init || []]
+    .flat()
+    .map((one) => roots.map((root) => path.resolve(root, one)).find(existsSync) ?? path.resolve(roots[0], one));
+  const file = new TestFile(serverOfWorker({ inMemory: true, dev: true, init, args, region, credentials }), reset);
+  await file.begin();
+  redirect(testProcess.env, file.server.endpoint, options);
   // It is wrapped in a function because jest copies and clears the objects that it finds in `process`.
-  Reflect.set(testProcess, CURRENT, () => server);
-  /** @type {object | undefined} */
-  let previousGroup;
-  return (group) => {
-    // A group of concurrent tests shares one reset, since a second one would delete the tables of a running test.
-    if (reset === "test" && !(group && group === previousGroup)) fresh = refresh();
-    previousGroup = group;
-    return fresh;
-  };
+  Reflect.set(testProcess, CURRENT, () => file);
+  return file;
 }
 
-/** @type {typeof import("./index.js").testServer} */
-function testServer() {
+/** @returns {TestFile} */
+function currentFile() {
   const current = Reflect.get(process, CURRENT);
   if (!current) throw new ServerError(NO_SERVER);
   return current();
 }
 
-module.exports = { prepareFile, prepareRun, testServer };
+/** @type {typeof import("./index.js").testServer} */
+function testServer() {
+  return currentFile().server;
+}
+
+/** @type {typeof import("./index.js").resetBefore} */
+function resetBefore(reset) {
+  checkRunnerOptions({ reset });
+  currentFile().reset = reset;
+}
+
+module.exports = { prepareFile, prepareRun, resetBefore, testServer };

@@ -3,11 +3,14 @@
 import os
 import sys
 
-from stator.server import binary
+from stator.server import ServerError, binary
 
 
 def main() -> None:
-    path = str(binary())
+    try:
+        path = str(binary())
+    except ServerError as error:
+        sys.exit(f"stator: {error}")
     os.execv(path, ["stator", *sys.argv[1:]])
 
 

@@ -9,10 +9,12 @@ clients that are created at import time use the test's server too, and fail in a
 The same holds for every fixture that such a test uses, whatever its scope and order.
 Other tests get the earlier environment back, unless the setting `stator_environment` says otherwise.
 The environment of a project that never mentions the fixtures is left alone.
+With `stator_reuse` or STATOR_TEST_SERVER, the tests of a process take turns at one database, which is reset between them.
 """
 
 from __future__ import annotations
 
+import contextlib
 import fnmatch
 import os
 import pathlib
@@ -23,7 +25,9 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 import pytest
 
-from stator.server import Server, ServerError, client_environment
+from stator.reporter import Reporter
+from stator.server import DUMMY_KEYS, REGION, Server, ServerError, client_environment
+from stator.shared_database import SharedDatabase
 
 if TYPE_CHECKING:
     from mypy_boto3_dynamodb import DynamoDBClient
@@ -101,18 +105,23 @@ class _Overlay:
 class _Endpoint:
     """The address of all servers of one pytest process."""
 
-    def __init__(self, scope: str) -> None:
+    def __init__(self, scope: str, region: str, credentials: tuple[str, str]) -> None:
         self.scope = scope
+        self.region = region
+        self.credentials = credentials
+        self.reporter = Reporter()
+        shared_url = os.environ.get("STATOR_TEST_SERVER")
+        self.reused: Server | None = SharedDatabase(shared_url, region, credentials) if shared_url else None
         # A socket that is bound but does not listen keeps the port from being given away, and still lets a server listen on it.
         self._reservation = socket.socket()
         self._reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self._reservation.bind(("127.0.0.1", 0))
         self.port: int = self._reservation.getsockname()[1]
-        self.url = f"http://127.0.0.1:{self.port}"
+        self.url = self.reused.endpoint_url if self.reused else f"http://127.0.0.1:{self.port}"
         self.environment: dict[str, str | None] = {
             **dict.fromkeys(_CONFLICTING),
             **dict.fromkeys(_DISABLED, "false"),
-            **client_environment(self.url),
+            **client_environment(self.url, region, credentials),
         }
         self.tests: set[pytest.Item] = set()  # those whose fixtures are redirected
         self._overlay: _Overlay | None = None
@@ -134,6 +143,8 @@ class _Endpoint:
     def close(self) -> None:
         for holder in list(self._holders):
             self.release(holder)
+        if self.reused and (self.reused.running or self.scope != "test"):
+            self.reused.stop()
         self._reservation.close()
 
 
@@ -186,7 +197,11 @@ def _endpoint(config: pytest.Config) -> _Endpoint:
     """Reserves the port and sets the environment when it is first called."""
     endpoint = config.pluginmanager.get_plugin(_ENDPOINT_PLUGIN)
     if not isinstance(endpoint, _Endpoint):
-        endpoint = _Endpoint(_choose_scope(config))
+        keys = config.getini("stator_credentials") or DUMMY_KEYS
+        if len(keys) != len(DUMMY_KEYS):
+            raise pytest.UsageError("stator_credentials must be an access key and its secret, separated by a space")
+        endpoint = _Endpoint(_choose_scope(config), config.getini("stator_region") or REGION, (keys[0], keys[1]))
+        config.pluginmanager.register(endpoint.reporter)
         config.pluginmanager.register(endpoint, _ENDPOINT_PLUGIN)
         config.add_cleanup(endpoint.close)
     return endpoint
@@ -195,6 +210,9 @@ def _endpoint(config: pytest.Config) -> _Endpoint:
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("stator_init", "file or folder with the tables and data that each test's Stator starts with")
     parser.addini("stator_args", "further options of `stator serve`, such as --init-parameter Stage=test", type="args")
+    parser.addini("stator_reuse", "reset one server between tests instead of starting one for each", type="bool", default=False)
+    parser.addini("stator_region", "the region of clients; the default is us-east-1")
+    parser.addini("stator_credentials", "the access key and the secret of clients; the default is `any any`", type="args")
     parser.addini("stator_scope", "which tests share a server: function (the default), class, module or session")
     parser.addini(
         "stator_environment",
@@ -270,19 +288,42 @@ def _fixture_scope(fixture_name: str, config: pytest.Config) -> Any:
     return scope
 
 
+def _start_server(config: pytest.Config) -> Server:
+    endpoint = _endpoint(config)
+    init = config.getini("stator_init")
+    base = config.inipath.parent if config.inipath else config.rootpath
+    server = Server(
+        in_memory=True, dev=True, port=endpoint.port, init=base / init if init else None, args=config.getini("stator_args"),
+        region=endpoint.region, credentials=endpoint.credentials,
+    )
+    try:
+        return server.start()
+    except ServerError as error:
+        raise ServerError(f"{error}\nThe server takes its options from pytest's setting stator_args.") from None
+
+
+@contextlib.contextmanager
+def _fresh_server(config: pytest.Config) -> Iterator[Server]:
+    endpoint = _endpoint(config)
+    if endpoint.reused and endpoint.reused.running:
+        endpoint.reused.reset()
+    server = endpoint.reused.start() if endpoint.reused else _start_server(config)
+    if config.getini("stator_reuse"):
+        endpoint.reused = server
+    endpoint.reporter.watch(server)
+    try:
+        yield server
+    finally:
+        endpoint.reporter.unwatch()
+        if server is not endpoint.reused:
+            server.stop()
+
+
 @pytest.fixture(scope=_fixture_scope)
 def stator_server(pytestconfig: pytest.Config) -> Iterator[Server]:
     """A running stator.Server that allows reset() and add_fault(), and the environment that leads boto3 to it."""
     endpoint = _endpoint(pytestconfig)
-    init = pytestconfig.getini("stator_init")
-    base = pytestconfig.inipath.parent if pytestconfig.inipath else pytestconfig.rootpath
-    args = pytestconfig.getini("stator_args")
-    server = Server(in_memory=True, dev=True, port=endpoint.port, init=base / init if init else None, args=args)
-    try:
-        server.start()
-    except ServerError as error:
-        raise ServerError(f"{error}\nThe server takes its options from pytest's setting stator_args.") from None
-    with server, pytest.MonkeyPatch.context() as monkeypatch:
+    with _fresh_server(pytestconfig) as server, pytest.MonkeyPatch.context() as monkeypatch:
         for name, value in endpoint.environment.items():
             if value is None:
                 monkeypatch.delenv(name, raising=False)

@@ -8,11 +8,11 @@ import http.client
 import json
 import os
 import pathlib
-import re
 import signal
 import subprocess
 import tempfile
 import threading
+import urllib.parse
 from collections.abc import Sequence
 from types import TracebackType
 from typing import IO, TYPE_CHECKING, Any, Literal
@@ -24,15 +24,14 @@ if TYPE_CHECKING:
     from typing_extensions import Self
 
 REGION = "us-east-1"
+DUMMY_KEYS = ("any", "any")
 START_TIMEOUT_S = 30.0
 STOP_TIMEOUT_S = 30.0
 ADMIN_TIMEOUT_S = 600.0
 LOG_TAIL_LINES = 20
 _NOT_STARTED = "the server does not run: call start(), or use it in a `with` block"
-_ENDPOINT = re.compile(r"^ +endpoint +(http://\S+)$")
-_METRICS = re.compile(r"^ +metrics +(http://\S+)/metrics$")
 
-FaultKind = Literal["throttle", "error", "latency", "unprocessed", "conflict", "index-lag", "slow-status"]
+FaultKind = Literal["throttle", "error", "latency", "unprocessed", "conflict", "index-lag", "slow-status", "hold-expiry"]
 
 
 class ServerError(Exception):
@@ -42,18 +41,24 @@ class ServerError(Exception):
 def binary() -> pathlib.Path:
     """The program `stator`: $STATOR_BINARY, else the one that came with this package."""
     chosen = os.environ.get("STATOR_BINARY")
-    return pathlib.Path(chosen) if chosen else pathlib.Path(__file__).with_name("bin") / "stator"
+    packaged = pathlib.Path(__file__).with_name("bin") / "stator"
+    if not chosen and not packaged.exists():
+        raise ServerError(
+            "this package has no server, which runs only on Linux: start Stator's image with --database-per-key and set "
+            "STATOR_TEST_SERVER (see docs/develop/shared_server.md in Stator's repository)"
+        )
+    return pathlib.Path(chosen) if chosen else packaged
 
 
-def client_environment(endpoint_url: str) -> dict[str, str]:
+def client_environment(endpoint_url: str, region: str = REGION, credentials: tuple[str, str] = DUMMY_KEYS) -> dict[str, str]:
     """Server.environment() for a server that does not run yet."""
     return {
         "AWS_ENDPOINT_URL_DYNAMODB": endpoint_url,
         "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": endpoint_url,
-        "AWS_ACCESS_KEY_ID": "any",
-        "AWS_SECRET_ACCESS_KEY": "any",
-        "AWS_REGION": REGION,
-        "AWS_DEFAULT_REGION": REGION,
+        "AWS_ACCESS_KEY_ID": credentials[0],
+        "AWS_SECRET_ACCESS_KEY": credentials[1],
+        "AWS_REGION": region,
+        "AWS_DEFAULT_REGION": region,
     }
 
 
@@ -67,12 +72,33 @@ def _admin_headers() -> dict[str, str]:
     return headers
 
 
+def admin_call(
+    method: str, base_url: str, path: str, headers: dict[str, str], body: dict[str, Any] | None = None
+) -> http.client.HTTPResponse:
+    """Returns the unread response if its status is 200. Closing it closes the connection."""
+    address = urllib.parse.urlsplit(base_url)
+    # Not urllib.request, which would send the request to a proxy that the environment names.
+    connection = http.client.HTTPConnection(address.netloc, timeout=ADMIN_TIMEOUT_S)
+    try:
+        connection.request(method, address.path + path, json.dumps(body) if body else None, {**headers, "connection": "close"})
+        response = connection.getresponse()
+    except BaseException:
+        connection.close()
+        raise
+    if response.status == http.HTTPStatus.OK:
+        return response
+    with response:
+        text = response.read().decode(errors="replace")
+    raise ServerError(f"{method} {path}: {json.loads(text).get('message', text) if text.startswith('{') else text}")
+
+
 class Server:
     """A server on 127.0.0.1 that runs from start() to stop(), or as long as a `with` block. It never outlives this process.
 
     It keeps its data in `data_dir` (default: ./stator-data), or nothing with `in_memory`. Port 0 picks a free one, which a
     later start() keeps. `args` are further options of `stator serve`, as in ["--throttling", "on"].
     `init` is a file or folder with tables and data to start with. `dev` allows reset() and add_fault().
+    Clients get `region` and `credentials`, which are an access key and its secret.
     """
 
     def __init__(
@@ -84,14 +110,18 @@ class Server:
         args: Sequence[str] = (),
         init: str | os.PathLike[str] | None = None,
         dev: bool = False,
+        region: str = REGION,
+        credentials: tuple[str, str] = DUMMY_KEYS,
     ) -> None:
         if in_memory and data_dir is not None:
             raise ValueError("give in_memory or data_dir, not both")
         self._where = ["--in-memory"] if in_memory else ["--data-dir", os.fspath(data_dir or "stator-data")]
         self._port = port
+        self._region = region
+        self._credentials = credentials
+        self._fault_warnings: set[str] = set()
         self._args = [*args, *(["--init", os.fspath(init)] if init else []), *(["--dev"] if dev else [])]
         self._process: subprocess.Popen[str] | None = None
-        self._watchdog: subprocess.Popen[bytes] | None = None
         self._log: IO[bytes] | None = None
         self._last_log = ""
         self._endpoint_url = ""
@@ -110,15 +140,10 @@ class Server:
         self._log = tempfile.TemporaryFile()  # noqa: SIM115 - it is open as long as the server runs
         # A session of its own: Ctrl-C in the terminal is for the program, which then stops the server.
         self._process = subprocess.Popen(
-            [*command, *self._where, *self._args],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._log, text=True, start_new_session=True,
+            [*command, "--output=json", "--exit-with-parent", *self._where, *self._args],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True, start_new_session=True,
         )
         atexit.register(self.stop)
-        # A killed Python runs no exit handler, but its pipes close. PR_SET_PDEATHSIG would end the server with the calling thread.
-        self._watchdog = subprocess.Popen(
-            ["/bin/sh", "-c", f"read line; kill {self._process.pid}"],
-            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True,
-        )
         timer = threading.Timer(START_TIMEOUT_S, self._process.kill)
         timer.start()
         try:
@@ -128,15 +153,13 @@ class Server:
         return self
 
     def _read_banner(self) -> None:
-        """The server prints its addresses once it serves, then a last line, and nothing after it."""
+        """The server prints its addresses once it serves, and nothing after them."""
         assert self._process is not None and self._process.stdout is not None
         for line in self._process.stdout:
-            if endpoint := _ENDPOINT.match(line):
-                self._endpoint_url = endpoint[1]
-                self._port = int(endpoint[1].rpartition(":")[2])
-            elif metrics := _METRICS.match(line):
-                self._admin_url = metrics[1]
-            elif line.startswith("Ctrl-C"):
+            if line.startswith("{"):
+                addresses = json.loads(line)
+                self._endpoint_url, self._admin_url = addresses["endpoint"], addresses["admin_url"]
+                self._port = int(self._endpoint_url.rpartition(":")[2])
                 return
         code = self._process.wait()
         self.stop()  # nothing runs any more; the log stays readable
@@ -156,17 +179,14 @@ class Server:
         if process is None:
             return
         process.send_signal(how)
-        if self._watchdog is not None:
-            self._watchdog.kill()
-            self._watchdog.communicate()
-            self._watchdog = None
         try:
             process.wait(STOP_TIMEOUT_S)
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()
-        if process.stdout is not None:
-            process.stdout.close()
+        for pipe in (process.stdin, process.stdout):
+            if pipe is not None:
+                pipe.close()
         self._last_log = self.log()
         if self._log is not None:
             self._log.close()
@@ -217,7 +237,7 @@ class Server:
     # --- for tests: these need dev=True ---
 
     def reset(self) -> None:
-        """Deletes all tables, triggers and faults, and loads `init` again."""
+        """Returns to the tables and data of `init`, and ends all faults."""
         self._admin("POST", "/reset")
 
     def add_fault(
@@ -233,7 +253,10 @@ class Server:
     ) -> int:
         """Injects a fault into `rate` of the requests from now on, or only `count` times, and returns its id."""
         fault = {"kind": kind, "table": table, "operation": operation, "rate": rate, "seed": seed, "delay_ms": delay_ms}
-        return int(self._admin("POST", "/faults", fault if count is None else {**fault, "count": count})["id"])
+        added = self._admin("POST", "/faults", fault if count is None else {**fault, "count": count})
+        if "warning" in added:
+            self._fault_warnings.add(added["warning"])
+        return int(added["id"])
 
     def faults(self) -> list[dict[str, Any]]:
         """The active faults, each with how often it was `injected`."""
@@ -243,24 +266,29 @@ class Server:
         """Ends the fault with that id, or all."""
         self._admin("POST", "/faults/clear", {} if fault is None else {"id": fault})
 
+    def warnings(self) -> list[str]:
+        """What `init` has left out, and the faults whose tables did not exist."""
+        return [*self._diagnosis("/dev").get("warnings", []), *sorted(self._fault_warnings)]
+
+    def failed_requests(self, since: int = 0) -> list[dict[str, Any]]:
+        """The recent ones whose `number` is above `since`, with their `operation`, `table`, `error` and `message`."""
+        return [one for one in self._diagnosis(f"/requests?since={since}").get("requests", []) if one.get("error")]
+
+    def _diagnosis(self, path: str) -> Any:
+        """It only explains failures, so it must not cause one, even if a test has blocked or mocked the network."""
+        with contextlib.suppress(Exception):
+            return self._admin("GET", path) if self.running else {}
+        return {}
+
     def _admin(self, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
-        # Not urllib, which would send the request to a proxy that the environment names.
-        connection = http.client.HTTPConnection(self.admin_url.removeprefix("http://"), timeout=ADMIN_TIMEOUT_S)
-        try:
-            connection.request(method, path, json.dumps(body) if body else None, self._admin_headers)
-            response = connection.getresponse()
-            text = response.read().decode(errors="replace")
-        finally:
-            connection.close()
-        if response.status != http.HTTPStatus.OK:
-            raise ServerError(f"{method} {path}: {json.loads(text)['message'] if text.startswith('{') else text}")
-        return json.loads(text)
+        with admin_call(method, self.admin_url, path, self._admin_headers, body) as response:
+            return json.load(response)
 
     # --- clients ---
 
     def environment(self) -> dict[str, str]:
         """Variables that make SDKs of 2023 and later use this server, for os.environ or a subprocess."""
-        return client_environment(self.endpoint_url)
+        return client_environment(self.endpoint_url, self._region, self._credentials)
 
     def client(self, **options: Any) -> DynamoDBClient:
         """A boto3 client; `options` are those of boto3.client()."""
@@ -273,8 +301,8 @@ class Server:
     def _settings(self, options: dict[str, Any]) -> dict[str, Any]:
         return {
             "endpoint_url": self.endpoint_url,
-            "region_name": REGION,
-            "aws_access_key_id": "any",
-            "aws_secret_access_key": "any",
+            "region_name": self._region,
+            "aws_access_key_id": self._credentials[0],
+            "aws_secret_access_key": self._credentials[1],
             **options,
         }
