@@ -60,6 +60,7 @@ nav:
       - Migrating: develop/migrating.md
       - Moving live tables: develop/copy.md
       - Testing: develop/testing.md
+      - Shared test server: develop/shared_server.md
       - Tables at start-up: develop/init.md
       - Continuous integration: develop/ci.md
       - Console: develop/console.md

@@ -32,12 +32,14 @@ TABLE = {
 class ResetServer:
     def __init__(self, command: list[str], folder: pathlib.Path, in_memory: bool) -> None:
         self.folder, self.log = folder, folder.with_suffix(".log")
-        admin_port = shared.free_port()
+        port, admin_port = shared.free_port(), shared.free_port()
         storage = ["--in-memory"] if in_memory else ["--data-dir", str(folder)]
-        self.process = Process([*command, "--port", str(shared.free_port()), "--admin-port", str(admin_port), *storage], self.log)
+        self.process = Process([*command, "--port", str(port), "--admin-port", str(admin_port), *storage], self.log)
+        self.api = data.Caller(port)
         self.admin = data.Caller(admin_port)
 
     def reset_ms(self) -> float:
+        self.api.request("PutItem", TableName="Orders", Item={"pk": {"S": "new"}})  # or the reset would have nothing to do
         begun = time.perf_counter()
         self.admin.send("/reset", {}, "")
         return 1000 * (time.perf_counter() - begun)

@@ -252,3 +252,20 @@ def test_the_largest_users_of_space_are_shown(console, cluster):
     expect(row(console, "Largest users of space", table)).to_contain_text("Over 2")
     client.delete_table(TableName=table)
     expect(row(console, "Largest users of space", table)).to_contain_text(re.compile(r"deleted.*4\.\d M"))
+
+
+def test_a_server_in_memory_opens_on_its_tables_and_groups_mixed_items(console, own_server):
+    server = own_server()
+    client, address = server.client(), f"http://127.0.0.1:{server.admin_port}"
+    table, key = tables.create(client, sort_key=True), "CUSTOMER#" + "0123456789" * 13
+    for kind, names in (("order", "abc"), ("profile", "def")):
+        client.put_item(TableName=table, Item={"pk": {"S": key}, "sk": {"S": kind}} | {name: {"N": "1"} for name in names})
+    console.open(address)
+    expect(console.page.locator(".heading")).to_contain_text(f"Endpoint {server.endpoint}")
+    console.follow(table)
+    expect(console.card("Items").get_by_role("rowheader")).to_have_text([f"pk {key}"])
+    expect(console.page.locator(".own-attributes")).to_have_text(["a 1b 1c 1", "d 1e 1f 1"])
+    console.press("Open")
+    expect(console.page.locator("dialog pre")).to_contain_text(re.compile(r'^\{\s+"pk".*\s+"sk"'))
+    console.open(address, "cluster")
+    expect(console.card("Nodes")).to_contain_text("in memory")

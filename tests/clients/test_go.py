@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from harness.manual import run_example
-from harness.server import ROOT
+from harness.server import BINARY, ROOT
 
 TESTS = pathlib.Path(__file__).with_name("go")
 
@@ -24,3 +24,11 @@ def test_go(server):
 @pytest.mark.timeout(1200)
 def test_the_example_of_the_manual(tmp_path):
     assert run_example("docs/develop/sdks.md", "go", tmp_path / "main.go", [ROOT / "tests/tools/go", "run"], cwd=TESTS) == "Autobahn\n"
+
+
+@pytest.mark.timeout(1200)
+def test_the_example_for_test_suites(tmp_path):
+    program, folder = tmp_path / "music.test", ROOT / "examples/testing"
+    subprocess.run([ROOT / "tests/tools/go", "test", "-c", "-o", program, folder / "music_test.go"], cwd=TESTS, check=True)
+    output = subprocess.check_output([program, "-test.v", "-test.count=2"], cwd=folder, env={"PATH": str(BINARY.parent)}, text=True)
+    assert output.count("--- PASS") == 2

@@ -3,13 +3,14 @@
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 from xml.etree import ElementTree
 
 import pytest
 
 from harness.manual import run_example
-from harness.server import ROOT
+from harness.server import BINARY, ROOT
 
 TESTS = pathlib.Path(__file__).with_name("java")
 
@@ -28,3 +29,14 @@ def test_java(server, tmp_path):
     report = ElementTree.parse(ROOT / "build/java/surefire-reports/TEST-stator.SdkTest.xml")
     class_path = report.find(".//property[@name='surefire.test.class.path']").get("value")
     assert run_example("docs/develop/sdks.md", "java", tmp_path / "Example.java", ["java", "-cp", class_path]) == "Autobahn\n"
+
+
+@pytest.mark.timeout(1200)
+def test_the_example_for_test_suites(tmp_path):
+    subprocess.run([ROOT / "deploy/install", "java"], check=True, timeout=600)
+    (tmp_path / "pom.xml").write_text(re.sub("<directory>.*</directory>", "", (TESTS / "pom.xml").read_text()))
+    shutil.copytree(ROOT / "examples/testing", tmp_path / "src/test/java")
+    shutil.copytree(ROOT / "examples/music", tmp_path / "examples/music")
+    environment = os.environ | {"PATH": f"{BINARY.parent}:{os.environ['PATH']}", "AWS_EC2_METADATA_DISABLED": "true"}
+    done = subprocess.run(["mvn", "--batch-mode", "test"], cwd=tmp_path, env=environment, capture_output=True, text=True)
+    assert "Tests run: 2, Failures: 0, Errors: 0" in done.stdout, done.stdout[-5000:]

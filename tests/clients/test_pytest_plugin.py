@@ -2,13 +2,16 @@
 
 import os
 import re
+import shutil
 import socket
 import subprocess
 import sys
 import textwrap
 
 import pytest
+from harness import tables
 from harness.server import BINARY, ROOT
+from harness.shared_server import shared_server
 from harness.waiting import wait_until
 
 # As in Lambda code. It checks its address first, so that a broken plugin makes it fail and never call AWS.
@@ -55,10 +58,10 @@ def run_pytest(tmp_path):
         "AWS_CONFIG_FILE": str(tmp_path / "config"),
     }
 
-    def run(tests, *arguments):
+    def run(tests, *arguments, **variables):
         (tmp_path / "test_program.py").write_text(tests)
         command = [sys.executable, "-B", "-m", "pytest", *arguments]
-        done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=120, check=False)
+        done = subprocess.run(command, cwd=tmp_path, env=environment | variables, capture_output=True, text=True, timeout=120, check=False)
         return done.stdout + done.stderr
 
     return run
@@ -272,3 +275,51 @@ def test_a_server_inherits_its_variables_and_can_be_reset(tmp_path):
     environment = {"STATOR_ADMIN_TOKEN_FILE": "admin.token", "STATOR_CONFIG": "tests.toml"}
     environment |= {"STATOR_BINARY": BINARY, "PYTHONPATH": ROOT / "deploy/wheel", "HOME": tmp_path}
     subprocess.run([sys.executable, "-B", "-c", textwrap.dedent(program)], cwd=tmp_path, env=environment, check=True)
+
+
+def test_warnings_are_shown_once_and_failed_requests_with_their_test(run_pytest, tmp_path):
+    shutil.copytree(ROOT / "examples/music", tmp_path / "seed")
+    (tmp_path / "seed/songs.csv").write_text("a\n1\n")
+    tests = """
+import contextlib, pytest
+
+@pytest.mark.parametrize("time", range(4))
+def test_a(stator_server, stator_client, time):
+    stator_server.add_fault("throttle", table="music")
+    with contextlib.suppress(Exception):
+        stator_client.scan(TableName=f"absent{time}")
+    assert time != 3
+"""
+    output = run_pytest(tests, *PLUGIN, "-p", "xdist.plugin", "-n2", "-o", "stator_init=seed", "-o", "stator_reuse=true")
+    assert "3 passed" in output and output.count("songs.csv") == output.count("there is no table 'music'") == 1, output
+    assert re.findall(r"Scan (\w+): ResourceNotFoundException", output) == ["absent3"]
+
+
+def test_one_server_can_be_reused_with_a_chosen_region_and_keys(run_pytest):
+    tests = TESTS + """
+def test_identity(stator_client):
+    assert (stator_client.meta.region_name, boto3.Session().get_credentials().secret_key) == ("eu-west-1", "secret")
+
+@pytest.mark.parametrize("time", range(2))
+def test_process(stator_server, time, pids=set()):
+    pids.add(stator_server.pid)
+    assert len(pids) == 1
+"""
+    settings = ["-ostator_reuse=true", "-ostator_region=eu-west-1", "-ostator_credentials=key secret"]
+    assert "6 passed" in (output := run_pytest(tests, *PLUGIN, *settings, "-k", "not closed")), output
+
+
+def test_the_same_tests_use_a_shared_server_without_a_binary(run_pytest):
+    with shared_server() as shared:
+        output = run_pytest(TESTS, *PLUGIN, "-k", "kept", STATOR_TEST_SERVER=shared.endpoint, STATOR_BINARY="")
+        assert "3 passed" in output, output
+        assert shared.databases() == {}
+
+
+def test_no_other_server_is_reset(run_pytest, own_server):
+    server = own_server(args=["--dev"])
+    table = tables.create(server.client())
+    for port in (server.port, server.admin_port):
+        output = run_pytest("def test_a(stator_server): pass", *PLUGIN, STATOR_TEST_SERVER=f"http://127.0.0.1:{port}")
+        assert "1 error" in output and "gave no database" in output, output
+    assert server.client().list_tables()["TableNames"] == [table]

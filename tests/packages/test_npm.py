@@ -9,8 +9,9 @@ import subprocess
 import urllib.parse
 
 import pytest
-from harness import networks, npm
+from harness import networks, npm, tables
 from harness.server import ROOT
+from harness.shared_server import shared_server
 from harness.waiting import DEADLINE_S, wait_until
 from proof import package, run, version
 
@@ -166,6 +167,71 @@ def test_the_examples_of_the_manual(project):
     assert "1 passed" in project.test("jest")
 
 
+def test_the_example_for_node_test(project):
+    shutil.copy(ROOT / "examples/testing/music.test.mjs", project.folder)
+    assert "# pass 2\n" in project.run("node", "--test-reporter=tap", "music.test.mjs")
+
+
+@pytest.mark.parametrize("runner", RUNNERS)
+def test_the_same_tests_use_a_shared_server_without_a_binary(project, runner):
+    project.configure(runner)
+    project.add_tests("isolation.js", 2)
+    with shared_server() as shared:
+        project.environment |= {"STATOR_TEST_SERVER": shared.endpoint, "STATOR_BINARY": "/nowhere"}
+        assert "12 passed" in project.test(runner, "--maxWorkers=2")
+        wait_until(lambda: not shared.databases(), "the workers' databases are dropped")
+
+
+def test_no_other_server_is_reset(project, own_server):
+    server = own_server(args=["--dev"])
+    table = tables.create(server.client())
+    project.configure("jest")
+    project.add_tests("isolation.js", 1)
+    project.environment["STATOR_TEST_SERVER"] = server.endpoint
+    assert "another kind of server" in project.test("jest", fails=True)
+    assert server.client().list_tables()["TableNames"] == [table]
+
+
+@pytest.mark.parametrize("runner", RUNNERS)
+def test_mistakes_are_explained_once(project, runner):
+    project.configure(runner)
+    project.write("examples/music/songs.csv", "a\n1\n")
+    project.add_tests("mistakes.js", 1)
+    project.write("own.test.js", 'require("stator").resetBefore("file");\n' + (SOURCE / "cases/shared_data.js").read_text())
+    output = project.test(runner, fails=True)
+    assert "3 passed" in output and "no test file had a server" not in output
+    assert [output.count(text) for text in ("songs.csv", "there is no table 'music'", "a reset has undone")] == [1, 1, 1]
+    assert re.findall(r"Scan (\w+): ResourceNotFoundException", output) == ["fails"]
+
+
+def test_vitest_projects_inherit_the_plugin_of_the_root(project):
+    project.configure("vitest", {"projects": [{"extends": True, "test": {"name": "integration"}}]})
+    project.write("a.test.js", 'test("a", () => expect(require("stator").testServer().running).toBe(true));')
+    assert "1 passed" in project.test("vitest")
+
+
+@pytest.mark.parametrize("runner", RUNNERS)
+def test_a_project_chooses_its_identity_and_leaves_the_others_alone(project, runner):
+    call = 'stator({ scope: "project", region: "eu-west-1", credentials: { accessKeyId: "s3", secretAccessKey: "s3" } })'
+    own, other = (f'test: {{ globals: true, include: ["{name}.js"] }}' if runner == "vitest" else f'testRegex: "/{name}.js"' for name in "ab")
+    projects = f"projects: [{{ {f'plugins: [{call}]' if runner == 'vitest' else f'...{call}'}, {own} }}, {{ {other} }}]"
+    fields = f"test: {{ {projects} }}" if runner == "vitest" else projects
+    project.write(f"{runner}.config.mjs", f'import {{ stator }} from "stator/{runner}"; export default {{ {fields} }};')
+    project.environment |= {"AWS_REGION": "own", "AWS_ACCESS_KEY_ID": "own", "AWS_ENDPOINT_URL_DYNAMODB": "own"}
+    seen = "[process.env.AWS_REGION, process.env.AWS_ACCESS_KEY_ID, process.env.AWS_ENDPOINT_URL_DYNAMODB].join()"
+    for name, expected in (("a", "eu-west-1,s3,http://127"), ("b", "own,own,own")):
+        project.write(f"{name}.js", f'test("{name}", () => expect({seen}).toContain("{expected}"));')
+    assert "2 passed" in project.test(runner, "--maxWorkers=1")
+
+
+def test_an_existing_jest_configuration(project):
+    settings = {"preset": "stator", "rootDir": "cases", "testEnvironmentOptions": {"stator": {"init": ["examples/music"]}}}
+    project.write("cases/a.test.js", 'test("a", () => expect(require("stator").testServer().running).toBe(true));')
+    project.write("package.json", json.dumps({"jest": settings}))
+    assert "1 passed" in project.test("jest")
+    assert "Remove your own testEnvironment" in project.test("jest", "--testEnvironment=node", fails=True)
+
+
 def test_the_server_class(project):
     assert "# pass 5\n" in project.run("node", "--test-reporter=tap", "cases/server.mjs")
 
@@ -204,7 +270,7 @@ def test_it_needs_only_the_c_library(installed):
     ids=["system", "machine", "musl", "glibc"],
 )
 def test_an_unsupported_platform_gets_a_remedy(project, pretence, message):
-    assert message in project.run("node", "-e", f'{pretence}; require("stator/jest").stator()', fails=True)
+    assert message in project.run("node", "-e", f'{pretence}; require("stator/jest").stator(); new (require("stator").Server)().start()', fails=True)
 
 
 def test_the_source_and_its_users_pass_the_type_check(project):

@@ -19,6 +19,8 @@ MAY_SEARCH_TEXT = {
     "api/access/policy/policy_reader.cpp": "finds the line of an error, which the parser does not keep",
     "api/json_edit.h": "is the one place that joins objects",
     "server/init/init_plan.cpp": "guesses the kinds of a project's files, which need not be JSON",
+    "server/init/file_kinds.cpp": "likewise",
+    "server/init/terraform_tables.cpp": "likewise",
     "server/serve/bucket_rules.cpp": "reads TOML",
 }
 

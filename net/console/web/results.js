@@ -48,7 +48,7 @@ export function itemTable(items, keys, open, chosen = []) {
   return table(["Item", ...shown.map((name) => ` ${name}`), ...(others ? [`and ${plural(others, "other")}`] : [])], rows);
 }
 
-/** Whether the items differ so much that many cells of their columns would be empty. @param {Item[]} items @param {string[]} keys */
+/** Whether the items differ so much that many cells would be empty. @param {Item[]} items @param {string[]} keys */
 export function areMixed(items, keys) {
   const names = items.flatMap((item) => Object.keys(item)).filter((name) => !keys.includes(name));
   const columns = new Set(names).size;

@@ -1,5 +1,5 @@
 # The source of the JSON files in this folder, which Terraform 1.11.4 made with the AWS provider 6.46.0 and a Stator as its endpoint.
-# They are minified, and the plan lacks the field "configuration".
+# They are minified, the provider's name is shortened, and the plan lacks the field "configuration".
 resource "aws_dynamodb_table" "orders" {
   name             = "shop-orders"
   billing_mode     = "PAY_PER_REQUEST"

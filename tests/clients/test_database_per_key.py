@@ -1,0 +1,161 @@
+"""With --database-per-key, one port serves a separate database for each access key."""
+
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+
+import boto3
+import pytest
+from harness import raw_http, tables
+from harness.init_project import Project, stack
+from harness.server import BINARY, dynamodb_client
+from harness.shared_server import shared_server
+from harness.waiting import DEADLINE_S, wait_until
+
+pytestmark = pytest.mark.no_round_trip
+SERVE = [str(BINARY), "serve", "--in-memory", "--port=0", "--admin-port=0"]
+SONG = {"Artist": {"S": "Can"}, "SongTitle": {"S": "new song"}}
+
+
+def signed(key):
+    return f"AWS4-HMAC-SHA256 Credential={key}/20260101/us-east-1/dynamodb/aws4_request, SignedHeaders=host, Signature=0"
+
+
+def call(server, key, operation="Scan", **fields):
+    return raw_http.call(server.port, operation, {"TableName": "Music", **fields}, Authorization=signed(key))
+
+
+def has_ended(pid):
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z"
+    except OSError:
+        return True
+
+
+def connect(server):
+    return contextlib.closing(http.client.HTTPConnection("127.0.0.1", server.port, timeout=DEADLINE_S))
+
+
+def test_each_key_has_its_own_items_faults_and_resets():
+    with shared_server() as server, concurrent.futures.ThreadPoolExecutor(8) as pool, connect(server) as connection:
+        def put(number):
+            return call(server, "ab"[number % 2], "PutItem", Item=SONG | {"Artist": {"S": str(number)}}).status
+
+        assert set(pool.map(put, range(20))) == {200}
+        assert server.request("POST", "/databases/a/faults", {"kind": "error"}).status == 200
+        assert [call(server, key).status for key in "ab"] == [500, 200]
+        assert server.request("POST", "/databases/a/reset").json() == {"tables": 1}
+        for key, count in (("a", 5), ("b", 15), ("a", 5)):
+            connection.request("POST", "/", '{"TableName":"Music"}', raw_http.headers_for("Scan", Authorization=signed(key)))
+            assert json.load(connection.getresponse())["Count"] == count
+        assert dynamodb_client(f"{server.endpoint}/databases/b").scan(TableName="Music")["Count"] == 15
+        assert set(server.databases()) == {"a", "b"}
+
+
+def test_responses_and_live_tails_pass_unchanged():
+    with shared_server() as server, connect(server) as connection:
+        client = boto3.client("dynamodb", "eu-west-1", endpoint_url=server.endpoint, aws_access_key_id="a", aws_secret_access_key="a")
+        connection.request("GET", "/streams/Music?from=trim_horizon", headers={"Authorization": signed("a")})
+        with connection.getresponse() as tail:
+            large = SONG | {"text": {"S": "x" * 390_000}}
+            client.put_item(TableName="Music", Item=large)
+            assert client.get_item(TableName="Music", Key=SONG)["Item"] == large
+            assert any(b"new song" in line for line in tail)
+            assert client.describe_endpoints()["Endpoints"][0]["Address"] == f"127.0.0.1:{server.port}"
+            assert tables.refusal(client.scan, TableName="absent")[0] == "ResourceNotFoundException"
+            assert server.stop() == 0
+
+
+def test_the_limit_is_stated_and_a_drop_makes_room():
+    with shared_server("--databases-max=1") as server:
+        assert call(server, "a", "PutItem", Item=SONG).status == 200
+        assert "limit of 1 databases" in tables.refusal(server.client().list_tables)[1]
+        pid = server.databases()["a"]
+        assert [server.request("POST", "/databases/a/drop").json()["dropped"] for _ in range(2)] == [True, False]
+        assert call(server, "a").json()["Count"] == 5
+        wait_until(lambda: has_ended(pid), "the dropped database ends")
+
+
+def test_a_held_database_ends_with_its_connection():
+    with shared_server() as server, connect(server) as connection:
+        connection.request("POST", "/databases/a/hold")
+        with connection.getresponse() as hold:
+            assert (hold.status, server.request("POST", "/databases/a/hold").status) == (200, 409)
+            assert list(server.databases()) == ["a"]
+        wait_until(lambda: not server.databases(), "the database is dropped")
+
+
+def test_a_database_that_fails_is_reported_and_others_go_on(tmp_path):
+    project = Project(tmp_path).write({"template.yaml": stack("TableName: Music")})
+    with shared_server(init=tmp_path) as server:
+        assert call(server, "a").status == call(server, "b").status == 200
+        os.kill(server.databases()["a"], signal.SIGKILL)
+        wait_until(lambda: b"has ended" in call(server, "a").body, "the end is noticed")
+        project.write({"Music.jsonl": "{"})
+        assert call(server, "c").status == 400
+        project.write({"Music.jsonl": '{"id": "a"}'})
+        assert [call(server, key).json()["Count"] for key in "bc"] == [0, 1]
+
+
+def test_only_the_routes_of_tests_are_open():
+    with shared_server() as server:
+        assert b"/databases/KEY/reset" in server.request("POST", "/reset").body
+        assert server.request("POST", "/databases/a/reset", Origin="http://example.com").status == 403
+        for path in ("/databases/a/access", "/databases/a/reset/../access", "/databasesx/reset", "/databases/a"):
+            assert server.request("POST", path).status == 404
+        for key in ("%0a", "%ff", "k" * 129):
+            assert server.request("POST", f"/databases/{key}/reset").status == 400
+        assert server.databases() == {}
+        assert raw_http.request(server.admin_port, "GET", "/readyz", None, {}).status == 200
+
+
+@pytest.mark.parametrize("how", ["kill", "stator stop"])
+def test_databases_end_with_their_server(tmp_path, how):
+    with shared_server(cwd=tmp_path) as server:
+        assert call(server, "a").status == 200
+        pid = server.databases()["a"]
+        if how == "kill":
+            server.kill()
+        else:
+            subprocess.run([BINARY, "stop"], cwd=tmp_path, check=True)
+        wait_until(lambda: has_ended(pid), "the database ends")
+
+
+@pytest.mark.parametrize(
+    ("flags", "message"),
+    [
+        ("--database-per-key", "give in-memory and dev too"),
+        ("--database-per-key --dev --auth=on", "cannot be combined with auth"),
+        ("--database-per-key --dev --init=nowhere", "nowhere: No such file"),
+        ("--detach --exit-with-parent", "not both"),
+    ],
+)
+def test_a_start_that_cannot_work_is_refused(tmp_path, flags, message):
+    done = subprocess.run([*SERVE, *flags.split()], cwd=tmp_path, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
+    assert done.returncode != 0 and message in done.stderr
+
+
+def test_a_server_ends_with_a_parent_that_gave_it_no_pipe():
+    program = "import subprocess, sys; subprocess.run(sys.argv[1:], stdin=subprocess.DEVNULL)"
+    with subprocess.Popen([sys.executable, "-c", program, *SERVE, "-o", "json", "--exit-with-parent"], stdout=subprocess.PIPE) as parent:
+        try:
+            started = json.loads(parent.stdout.readline())
+            assert dynamodb_client(started["endpoint"]).list_tables()["TableNames"] == []
+        finally:
+            parent.kill()
+    wait_until(lambda: has_ended(started["pid"]), "the server ends")
+
+
+def test_a_detached_server_prints_only_json(tmp_path):
+    started = json.loads(subprocess.check_output([*SERVE, "--detach", "-o", "json"], env={"TMPDIR": str(tmp_path)}))
+    try:
+        refusal = raw_http.request(int(started["endpoint"].rpartition(":")[2]), "POST", "/reset", b"", {})
+        assert started["admin_url"] + "/reset" in refusal.body.decode()
+    finally:
+        os.kill(started["pid"], signal.SIGKILL)
