@@ -3,6 +3,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "actors/replica/row_memory.h"
 #include "model/collection_size.h"
 #include "model/index.h"
 #include "model/item_record.h"
@@ -15,6 +16,8 @@ namespace {
 
 // An item of the smallest values grows by this factor when it is decoded.
 constexpr uint64_t kDecodedBytesPerByteMax = 32;
+// What decoding adds to smaller rows is not worth estimating for DiskWaiter::count_allocated().
+constexpr size_t kEstimatedRowBytesMin = 4096;
 
 // Storage has told of what it found itself.
 api::Failure unreadable(const storage::ItemStore& items, std::string_view why) {
@@ -109,7 +112,9 @@ void StoreView::prefetch_from(RowName row) const {
   const auto read = [this, rows, caller = storage::DiskWaiter::current()](size_t i) -> uint64_t {
     const storage::ReadScope scope(storage::OnCacheMiss::kYield, storage::DiskWaiter::current() == caller ? held_bytes_ : 0);
     const auto value = items_.get(space_, rows[i].kind, rows[i].key, &snapshot_);
-    return value.ok() && *value ? (*value)->size() : 0;
+    const size_t bytes = value.ok() && *value ? (*value)->size() : 0;
+    storage::DiskWaiter::count_allocated(bytes);
+    return bytes;
   };
   const size_t done = storage::read_side_by_side(readers_->for_disk(), {rows.size(), read, table_.value, held_bytes_});
   expected_.erase(expected_.begin(), first + static_cast<ptrdiff_t>(done));
@@ -120,7 +125,9 @@ api::Result<std::optional<std::string>> StoreView::row(model::RowKind kind, std:
   if (missed_) return api::internal_error("Not in memory");
   if (!value.ok()) return unreadable(items_, value.error().text());
   if (!items_.is_live(partition_, space_)) return replaced();
-  if (*value) held_bytes_ += held_per_byte_ * (*value)->size();
+  const size_t bytes = *value ? (*value)->size() : 0;
+  held_bytes_ += held_per_byte_ * bytes;
+  storage::DiskWaiter::count_allocated(bytes);
   return std::move(*value);
 }
 
@@ -140,6 +147,7 @@ api::Result<api::StoredItemPtr> StoreView::get(model::RowKind kind, std::string_
   if (!*value) return api::StoredItemPtr();
   auto item = decode(kind, key, **value, tombstones, names);
   if (!item.ok()) return unreadable(items_, item.error());
+  if ((*value)->size() >= kEstimatedRowBytesMin) storage::DiskWaiter::count_allocated(RowMemory::bytes_of(*item));
   return std::move(*item);
 }
 
@@ -160,10 +168,12 @@ api::Result<void> StoreView::scan(model::RowKind kind, const model::KeyRange& ra
   if (!items_.is_live(partition_, space_)) return replaced();
   for (; rows.valid(); rows.next()) {
     const std::string_view key = rows.key();
+    const size_t bytes = rows.value().size();
+    storage::DiskWaiter::count_allocated(bytes >= kEstimatedRowBytesMin && held_per_byte_ > 1 ? held_per_byte_ * bytes : bytes);
     const auto record = model::check_item_record(key, rows.value());
     if (!record.ok()) return unreadable(items_, record.error());
     if (record->item && !visit(key, {*record->item, record->header.item_bytes})) break;
-    held_bytes_ += held_per_byte_ * rows.value().size();
+    held_bytes_ += held_per_byte_ * bytes;
     scope.set_held_bytes(held_bytes_);
   }
   // Also where more is there: a damaged block before it was passed over in silence.

@@ -14,6 +14,10 @@ namespace {
 
 // Usual reads are not counted. If they lost their concurrency when requests fill the memory, the backlog would only grow.
 constexpr uint64_t kUncountedWaitBytes = uint64_t{32} * 1024;
+// The allocator keeps what a thread has freed for that thread, so each of many would come to hold the memory of its largest job.
+// An additional thread therefore ends after a large one. Jobs that do not count their memory are judged by their time.
+constexpr uint64_t kLargeJobBytes = uint64_t{256} * 1024;
+constexpr std::chrono::milliseconds kLargeJobTime{1};
 
 }  // namespace
 
@@ -27,19 +31,23 @@ class ReaderPool::Worker final : public DiskWaiter {
   void begin_job(model::WorkClass work) {
     long_jobs_ = work == model::WorkClass::kItem ? 0 : 1;
     time_without_slot_ = {};
+    allocated_bytes_ = 0;
     --pool_.idle_;
     ++pool_.running_;
     pool_.long_running_ += long_jobs_;
     pool_.fill_slots();
   }
-  // Returns for how long the job had lent its slot.
-  FairQueue::Duration end_job() {
+  // Returns the part of `taken` for which the job had its slot.
+  FairQueue::Duration end_job(FairQueue::Duration taken) {
+    taken -= time_without_slot_;
+    was_large_ = allocated_bytes_ == 0 ? long_jobs_ != 0 && taken >= kLargeJobTime : allocated_bytes_ >= kLargeJobBytes;
     ++pool_.idle_;
     --pool_.running_;
     pool_.long_running_ -= long_jobs_;
     if (pool_.resuming_ != 0) pool_.slot_freed_.notify_one();
-    return time_without_slot_;
+    return taken;
   }
+  bool had_large_job() const { return was_large_; }
 
   void begin_wait(uint64_t held_bytes, bool required) override {
     STATOR_ASSERT(!has_yielded_, "waits are not nested");
@@ -77,6 +85,7 @@ class ReaderPool::Worker final : public DiskWaiter {
   os::MemoryCharge charge_;
   size_t long_jobs_ = 0;  // what the job adds to long_running_
   bool has_yielded_ = false;
+  bool was_large_ = false;
   os::WorkClock::time_point wait_began_;
   FairQueue::Duration time_without_slot_{};
 };
@@ -179,14 +188,17 @@ void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& 
   job.run = nullptr;  // what it holds goes without the lock
   auto taken = os::WorkClock::now() - begin;
   lock.lock();
-  if (worker != nullptr) taken -= worker->end_job();  // the queue moves at the pace of the slots
+  if (worker != nullptr) taken = worker->end_job(taken);  // the queue moves at the pace of the slots
   jobs_.finished(job, taken);
 }
 
 void ReaderPool::run(bool permanent) {
   Worker worker(*this);
   std::unique_lock lock(mutex_);
-  while (await_job(permanent, lock)) run_first(jobs_.next_class(), lock, &worker);
+  while (await_job(permanent, lock)) {
+    run_first(jobs_.next_class(), lock, &worker);
+    if (!permanent && !stopping_ && threads_.size() > slots_ && worker.had_large_job()) break;
+  }
   --idle_;
   if (!stopping_) retire(lock);
 }
@@ -211,6 +223,7 @@ void ReaderPool::retire(std::unique_lock<std::mutex>& lock) {
   STATOR_ASSERT(self != threads_.end(), "a thread is listed until it retires");
   std::thread previous = std::exchange(retired_, std::move(*self));
   threads_.erase(self);
+  fill_slots();
   lock.unlock();
   if (previous.joinable()) previous.join();
 }

@@ -24,6 +24,10 @@ DiskWaiter::~DiskWaiter() { t_disk_waiter = nullptr; }
 
 DiskWaiter* DiskWaiter::current() { return t_disk_waiter; }
 
+void DiskWaiter::count_allocated(uint64_t bytes) {
+  if (t_disk_waiter != nullptr) t_disk_waiter->allocated_bytes_ += bytes;
+}
+
 ReadScope::ReadScope(OnCacheMiss on_miss, uint64_t held_bytes)
     : outer_(std::exchange(t_read_scope, this)),
       on_miss_(on_miss == OnCacheMiss::kYield && t_disk_waiter == nullptr ? OnCacheMiss::kBlock : on_miss),

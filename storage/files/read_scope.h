@@ -23,9 +23,13 @@ class DiskWaiter {
   virtual void begin_wait(uint64_t held_bytes, bool required) = 0;
   // Blocks until the thread may run again.
   virtual void end_wait() = 0;
+  // Reports memory that the calling thread's job has used for rows.
+  static void count_allocated(uint64_t bytes);
 
  protected:
   DiskWaiter();
+
+  uint64_t allocated_bytes_ = 0;
 };
 
 enum class OnCacheMiss : uint8_t {

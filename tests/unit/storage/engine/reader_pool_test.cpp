@@ -91,6 +91,21 @@ TEST(ReaderPool, ManyJobsWaitForTheDiskButOneRunsInEachSlot) {
   EXPECT_EQ(pool.threads(), 1U);
 }
 
+TEST(ReaderPool, AnAdditionalThreadEndsAfterALargeJob) {
+  constexpr int kJobs = 8;
+  std::latch gate(kJobs);
+  ReaderPool pool(1, 100, no_observer(), {.linger = std::chrono::hours(1)});
+  const auto job = [&] {
+    read_gated(gate);
+    DiskWaiter::count_allocated(1'000'000);
+  };
+  for (int i = 0; i < kJobs; ++i) ASSERT_TRUE(pool.try_submit(job));
+  gate.wait();
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  while (pool.threads() > 1 && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
+  EXPECT_EQ(pool.threads(), 1U);
+}
+
 TEST(ReaderPool, WaitsAreBoundedInNumberAndInMemory) {
   constexpr uint64_t kHeldBytes = 1'000'000;
   for (const uint64_t held : {uint64_t{0}, kHeldBytes}) {
