@@ -110,8 +110,8 @@ StoreView::Keeps kept_by_read(const PartitionCall& call) {
   if (call.operation().kind() != api::OperationKind::kPage) return StoreView::Keeps::kNothing;
   const auto* page = dynamic_cast<const api::PageRequest*>(call.request.get());
   // Expressions decode the attributes that they name, and a local index may fetch whole items.
-  const bool decodes = page == nullptr || page->projection || page->filter || (page->index_name && page->all_attributes);
-  return decodes ? StoreView::Keeps::kDecodedRows : StoreView::Keeps::kPackedRows;
+  if (page == nullptr || page->projection || (page->index_name && page->all_attributes)) return StoreView::Keeps::kDecodedRows;
+  return page->filter ? StoreView::Keeps::kFilteredRows : StoreView::Keeps::kPackedRows;
 }
 
 }  // namespace stator::actors

@@ -189,7 +189,7 @@ void ReplicaDriver::handle(MetadataCall& call, uint64_t now) {
 }
 
 void ReplicaDriver::handle(RowsLoaded& loaded, uint64_t now) {
-  timer_.set_loading(false);
+  timer_.set_loading(loaded.more_on_disk);
   for (LoadedRow& row : loaded.rows) {
     if (row.row.ok()) {
       replica_->row_loaded(row.load.key, row.load.load, std::move(*row.row), now, row.collection_bytes);

@@ -60,6 +60,7 @@ struct LoadedRow {
 };
 struct RowsLoaded {
   std::vector<LoadedRow> rows;
+  bool more_on_disk = false;  // other rows of the same load follow
 };
 struct Persisted {
   uint64_t id = 0;

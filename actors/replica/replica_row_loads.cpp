@@ -56,6 +56,7 @@ struct RowLoader : std::enable_shared_from_this<RowLoader> {
       if (is_last || loaded_bytes >= kLoadedTogetherBytes) break;
     }
     loads.erase(loads.begin(), loads.begin() + std::ssize(loaded.rows) + std::ssize(on_disk));
+    loaded.more_on_disk = !on_disk.empty();
     if (!loaded.rows.empty()) mailbox->push(std::move(loaded));
     if (!on_disk.empty()) submit(std::move(on_disk), Place::kDiskReader);
   }

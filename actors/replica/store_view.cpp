@@ -85,6 +85,7 @@ api::Result<api::StoredItemPtr> StoreView::get_for_write(std::string_view key, b
 void StoreView::yield_to(storage::ReaderPool& readers, model::TableId table, Keeps keeps) {
   readers_ = &readers;
   table_ = table;
+  decodes_ = keeps == Keeps::kFilteredRows || keeps == Keeps::kDecodedRows;
   if (keeps != Keeps::kNothing) held_per_byte_ = keeps == Keeps::kDecodedRows ? kDecodedBytesPerByteMax : 1;
 }
 
@@ -169,12 +170,13 @@ api::Result<void> StoreView::scan(model::RowKind kind, const model::KeyRange& ra
   for (; rows.valid(); rows.next()) {
     const std::string_view key = rows.key();
     const size_t bytes = rows.value().size();
-    storage::DiskWaiter::count_allocated(bytes >= kEstimatedRowBytesMin && held_per_byte_ > 1 ? held_per_byte_ * bytes : bytes);
+    const uint64_t decoded_bytes = decodes_ && bytes >= kEstimatedRowBytesMin ? kDecodedBytesPerByteMax * bytes : 0;
+    storage::DiskWaiter::count_allocated(bytes + decoded_bytes);
     const auto record = model::check_item_record(key, rows.value());
     if (!record.ok()) return unreadable(items_, record.error());
     if (record->item && !visit(key, {*record->item, record->header.item_bytes})) break;
     held_bytes_ += held_per_byte_ * bytes;
-    scope.set_held_bytes(held_bytes_);
+    scope.set_held_bytes(held_bytes_ + decoded_bytes);
   }
   // Also where more is there: a damaged block before it was passed over in silence.
   if (auto status = rows.status(); !status.ok()) return unreadable(items_, status.error().text());
@@ -232,6 +234,11 @@ api::Result<void> StoreView::scan_nearest(const model::KeyRange& range, const mo
 }
 
 api::Result<uint64_t> StoreView::collection_bytes(std::string_view prefix) const {
+  if (auto recorded = recorded_collection_bytes(prefix); !recorded.ok() || *recorded != 0) return recorded;
+  // A scan cannot be kept to what is in memory.
+  missed_ = memory_only_;
+  if (missed_) return api::internal_error("Not in memory");
+  const storage::ReadScope scope(readers_ ? storage::OnCacheMiss::kYield : storage::OnCacheMiss::kBlock, held_bytes_);
   const storage::Snapshot snapshot = items_.snapshot();
   auto value = items_.get(space_, model::RowKind::kCollectionSize, prefix, &snapshot);
   if (!value.ok()) return unreadable(items_, value.error().text());

@@ -38,8 +38,9 @@ class StoreView final : public api::ItemView {
   void stay_in_memory() { memory_only_ = true; }
   bool take_miss() { return std::exchange(missed_, false); }
 
-  // What a job keeps of the rows that it reads, as far as no budget counts it yet.
-  enum class Keeps : uint8_t { kNothing, kPackedRows, kDecodedRows };
+  // What a job keeps of the rows that it reads, as far as no budget counts it yet. Filtered rows are packed, and the last
+  // one is decoded too.
+  enum class Keeps : uint8_t { kNothing, kPackedRows, kFilteredRows, kDecodedRows };
   // From now on, other jobs run while this one waits for the disk. REQUIRES: it holds no lock while it reads.
   void yield_to(storage::ReaderPool& readers, model::TableId table, Keeps keeps = Keeps::kNothing);
 
@@ -86,6 +87,7 @@ class StoreView final : public api::ItemView {
   storage::ReaderPool* readers_ = nullptr;
   model::TableId table_;
   uint64_t held_per_byte_ = 0;
+  bool decodes_ = false;
   mutable bool missed_ = false;
   mutable uint64_t held_bytes_ = 0;
   mutable std::vector<RowName> expected_;

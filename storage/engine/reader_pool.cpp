@@ -244,10 +244,14 @@ void ReaderPool::fill_slots() {
 void ReaderPool::wake_reserve() {
   if (stopping_ || !needs_reserve()) return;
   if (reserve_.joinable()) return reserve_needed_.notify_one();
-  reserve_ = std::thread([this] {
-    name_this_thread("reader");
-    run_reserve();
-  });
+  try {
+    reserve_ = std::thread([this] {
+      name_this_thread("reader");
+      run_reserve();
+    });
+  } catch (const std::system_error&) {
+    return;  // the system allows no more threads, so the items wait for a slot
+  }
 }
 
 void ReaderPool::run_reserve() {
