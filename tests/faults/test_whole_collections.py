@@ -13,7 +13,7 @@ from harness.waiting import wait_until
 
 STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}}
 BY_STATUS = {"IndexName": "by-status", "KeySchema": [{"AttributeName": "st", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
-KEY = "customer-17"
+KEY = "customer-22"  # its hash is near the middle
 
 
 def item_of(number, key=KEY):
@@ -30,7 +30,7 @@ def texts_of(problems, kind):
 
 
 def reported(cluster, kind):
-    return texts_of(cluster.status()["problem_details"], kind)
+    return texts_of(cluster.status().get("notices", []), kind)
 
 
 def assert_names_the_collection(client, table, text):

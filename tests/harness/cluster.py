@@ -203,7 +203,7 @@ def has_only_background_problems(status):
     if "problem_details" not in status:
         return status.get("healthy", True)
     background = {"trigger_failing", "job_failing", "clock_astray", "disk_full", "storage_damaged", "vector_memory_low"}
-    background |= {"node_crashing", "hot_key", "collection_kept_whole", "collections_split"}
+    background |= {"node_crashing", "hot_key"}
     return {problem["kind"] for problem in status["problem_details"]} <= background
 
 
