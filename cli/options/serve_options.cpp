@@ -2,6 +2,7 @@
 #include "cli/options/serve_options.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <map>
 
 #include "cli/options/arguments.h"
@@ -82,6 +83,8 @@ model::Result<ServeConfig, Message> read_config(const std::vector<std::string>& 
   if (!config) return config;
   config->prints_json = flags->json;
   config->exits_with_parent = flags->exits_with_parent;
+  if (config->database_per_key && std::ranges::count(arguments, "-sharedDb") != 0)
+    return usage_error("database-per-key is the opposite of -sharedDb: leave one of them out");
   if (std::string conflict = config->database_per_key ? database_per_key_conflict(*config) : ""; !conflict.empty())
     return usage_error(std::move(conflict));
   return config;

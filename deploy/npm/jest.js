@@ -18,7 +18,8 @@ function explainFailedRun(code) {
 function stator(options = {}) {
   prepareRun(options);
   if (options.scope !== "project") process.off("exit", explainFailedRun).prependListener("exit", explainFailedRun);
-  return { testEnvironment: require.resolve("./jest_environment.js"), testEnvironmentOptions: { stator: options } };
+  const guard = options.scope === "project" ? { setupFiles: [require.resolve("./jest_guard.js")] } : {};
+  return { testEnvironment: require.resolve("./jest_environment.js"), testEnvironmentOptions: { stator: options }, ...guard };
 }
 
 module.exports = { stator };

@@ -1,6 +1,7 @@
 // jest's Node.js environment, with a server. It runs outside the tests' sandbox, so their mocks and fake timers do not affect it.
 const { createRequire } = require("node:module");
 const { addNote } = require("./run_notes.js");
+const { NO_SERVER, redirect } = require("./sdk_settings.js");
 const { prepareFile } = require("./worker.js");
 
 /** @returns {typeof import("jest-environment-node")} */
@@ -28,6 +29,9 @@ module.exports = class StatorEnvironment extends TestEnvironment {
   constructor(...args) {
     super(...args);
     this.#project = args[0].projectConfig;
+    // jest runs `setupFiles` before setup().
+    redirect(this.global.process.env, NO_SERVER, this.#project.testEnvironmentOptions.stator ?? {});
+    Reflect.set(this.global.process, Symbol.for("stator.environment"), true);
   }
 
   async setup() {

@@ -2,6 +2,9 @@
 /** @typedef {Pick<import("./index.js").ServerOptions, "region" | "credentials">} Identity */
 const REGION = "us-east-1";
 const DUMMY_KEYS = { accessKeyId: "any", secretAccessKey: "any" };
+// As an endpoint, this makes clients fail instead of calling AWS.
+const NO_SERVER =
+  "No Stator server runs here. Only test files that are set up by stator() of stator/vitest or stator/jest have one.";
 // These would bring in another identity.
 const CONFLICTING = ["AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN"];
 
@@ -43,4 +46,4 @@ function redirect(environment, endpoint, identity) {
   Object.assign(environment, clientEnvironment(endpoint, identity));
 }
 
-module.exports = { clientConfig, clientEnvironment, redirect };
+module.exports = { NO_SERVER, clientConfig, clientEnvironment, redirect };

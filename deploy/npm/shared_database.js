@@ -23,19 +23,17 @@ class SharedDatabase {
   }
 
   async ready() {
+    let advice = " It must be the http:// endpoint of `stator serve --in-memory --dev --database-per-key`.";
     try {
       const listing = await text(await adminCall("GET", `${this.#server}/databases`));
       if (!listing.startsWith("{") || !JSON.parse(listing).databases) throw new Error("it is another kind of server");
+      advice = "";
       this.#hold = await adminCall("POST", `${this.#url}/hold`);
       this.#hold.resume().socket.setTimeout(0).unref();
       await text(await adminCall("POST", `${this.#url}/reset`)); // This waits for its tables.
     } catch (cause) {
       this.#hold?.destroy();
-      throw new ServerError(
-        `STATOR_TEST_SERVER=${this.#server} gave no database (${cause}). ` +
-          "It must be the http:// endpoint of `stator serve --in-memory --dev --database-per-key`.",
-        { cause },
-      );
+      throw new ServerError(`STATOR_TEST_SERVER=${this.#server} gave no database (${cause}).${advice}`, { cause });
     }
     return { endpoint: this.#url, adminUrl: this.#url };
   }

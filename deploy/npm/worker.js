@@ -5,7 +5,7 @@ const { existsSync } = require("node:fs");
 const path = require("node:path");
 const { checkRunnerOptions } = require("./options.js");
 const { beginNotes } = require("./run_notes.js");
-const { redirect } = require("./sdk_settings.js");
+const { NO_SERVER, redirect } = require("./sdk_settings.js");
 const { Server } = require("./server.js");
 const { ServerError } = require("./server_error.js");
 const { SharedDatabase } = require("./shared_database.js");
@@ -14,8 +14,6 @@ const { TestFile } = require("./test_file.js");
 // The runners may load this module again for each test file, so its state is kept in properties of `process`.
 const SERVERS = Symbol.for("stator.servers");
 const CURRENT = Symbol.for("stator.current");
-const NO_SERVER =
-  "No Stator server runs here. Only test files that are set up by stator() of stator/vitest or stator/jest have one.";
 
 /**
  * Runs in the runner's main process. Code that gets no server, such as a global setup, inherits an endpoint that is not a URL.
@@ -37,7 +35,7 @@ function serverOfWorker(options) {
   const servers = Reflect.get(process, SERVERS) ?? new Map();
   const key = JSON.stringify(options);
   const shared = process.env.STATOR_TEST_SERVER;
-  const server = servers.get(key) ?? new Server(options, shared ? new SharedDatabase(shared, randomUUID()) : undefined);
+  const server = servers.get(key) ?? new Server(options, shared ? new SharedDatabase(shared, `held-${randomUUID()}`) : undefined);
   Reflect.set(process, SERVERS, servers.set(key, server));
   return server;
 }

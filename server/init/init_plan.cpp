@@ -95,7 +95,7 @@ class InitPlanner {
     for (const std::string_view path : model::split(config_.path, '\n')) {
       if (PlanResult read = read_path(std::string(path)); !read) return model::Failure(read.error());
     }
-    read_terraform_files();
+    read_last_resorts();
     if (PlanResult chosen = choose_tables(); !chosen) return model::Failure(chosen.error());
     if (plan_.tables.empty()) {
       const std::string causes =
@@ -127,12 +127,13 @@ class InitPlanner {
     return read_project_text(path);
   }
 
-  // A project may define its tables for tests beside Terraform's, so files that were not named are the last resort.
-  void read_terraform_files() {
+  // A project may define its tables for tests beside those of Terraform or a jest preset, so such files count only if
+  // nothing else does, or if they are named.
+  void read_last_resorts() {
     const bool has_tables = table_count_ != 0;
     const auto is_state = [](const InitPath& file) { return has_extension(file, {".tfstate"}); };
-    if (!std::ranges::all_of(terraform_json_, is_state)) std::erase_if(terraform_json_, is_state);
-    for (const InitPath& file : terraform_json_) {
+    if (!std::ranges::all_of(last_resorts_, is_state)) std::erase_if(last_resorts_, is_state);
+    for (const InitPath& file : last_resorts_) {
       if (std::ranges::count(sources_, file.string(), &DefinitionSource::file) != 0) continue;
       if (has_tables) warn(file.string() + " is skipped, since other files define tables: name it with --init to read it");
       if (has_tables || !read_source(file, Mention::kTable)) continue;
@@ -191,6 +192,12 @@ class InitPlanner {
     return !source.tables.empty() || !source.error.empty();
   }
 
+  bool is_jest_configuration(const InitPath& file, std::string_view text) {
+    if (text.find("KeySchema") == text.npos || text.find("tables") == text.npos || mentions_table_type(text)) return false;
+    TemplateContext context(config_, [this](const std::string& path) { return read_text(path); });
+    return context.load(file.string())["tables"].is_list();
+  }
+
   // Looks for words first, so that unrelated files are never parsed.
   Mention inspect(const InitPath& file, int depth) {
     const bool is_terraform = has_extension(file, {".tf", ".tofu"});
@@ -200,9 +207,9 @@ class InitPlanner {
     if (!error && size <= kTemplateBytesMax && depth > 0) bytes_ += size;
     const auto text = read_text(file.string());
     if (text && *text && !is_terraform) {
-      const bool of_terraform = mentions_terraform_json(**text);
-      if (of_terraform) terraform_json_.push_back(file);
-      const Mention mention = of_terraform ? Mention::kNone : mention_in(file, **text);
+      const bool is_last_resort = mentions_terraform_json(**text) || is_jest_configuration(file, **text);
+      if (is_last_resort) last_resorts_.push_back(file);
+      const Mention mention = is_last_resort ? Mention::kNone : mention_in(file, **text);
       if (mention != Mention::kTable && is_single_json_object(**text)) single_objects_.insert(file.string());
       return mention;
     }
@@ -466,7 +473,7 @@ class InitPlanner {
   DataFileNames all_names_;
   std::map<InitPath, DataFileNames> names_in_folder_;
   std::set<std::string> used_parameters_;
-  std::vector<InitPath> terraform_json_;
+  std::vector<InitPath> last_resorts_;
   InitPath terraform_source_;  // the first that may lead to a table
   bool used_stage_ = false, has_read_terraform_ = false;
   size_t entries_ = 0, bytes_ = 0, table_count_ = 0;

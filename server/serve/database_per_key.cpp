@@ -28,6 +28,8 @@ namespace {
 
 constexpr std::string_view kDatabasesPath = "/databases";
 constexpr size_t kDatabaseKeyBytesMax = 128;  // as in IAM
+// Only /hold starts the database of such a key, so a late request cannot leave one behind.
+constexpr std::string_view kHeldKeyPrefix = "held-";
 constexpr std::chrono::milliseconds kDatabasePoll{2};
 // A database takes every relayed request for a local one, so the commands of operators are not among these.
 constexpr std::string_view kRelayedAdminPaths[] = {"/reset", "/faults", "/faults/clear", "/requests", "/dev"};
@@ -60,7 +62,7 @@ class DatabaseRouter final : public net::HttpHandler {
         own_names_(std::move(own_names)) {}
 
   // Returns the database of `key`, and starts it if there is none. The empty key does not count toward the limit.
-  model::Result<DatabaseRelay*, std::string> open(const std::string& key) {
+  model::Result<DatabaseRelay*, std::string> open(const std::string& key, bool to_hold = false) {
     if (const auto found = databases_.find(key); found != databases_.end()) {
       // A new one would hide the loss of its data, and its port may be another process's by now.
       if (found->second->addresses() != nullptr && found->second->process().has_ended())
@@ -71,6 +73,8 @@ class DatabaseRouter final : public net::HttpHandler {
     }
     if (key.size() > kDatabaseKeyBytesMax || std::ranges::any_of(key, [](char c) { return c <= ' ' || c > '~'; }))
       return model::Failure(fmt::format("An access key must have at most {} visible ASCII characters", kDatabaseKeyBytesMax));
+    if (key.starts_with(kHeldKeyPrefix) && !to_hold)
+      return model::Failure("This database is stopped: it exists only during a POST /databases/" + key + "/hold");
     if (!key.empty() && databases_.size() - databases_.count("") >= databases_max_)
       return model::Failure(
           fmt::format("This server has reached its limit of {} databases, one for each access key: drop one with "
@@ -136,7 +140,11 @@ class DatabaseRouter final : public net::HttpHandler {
       if (std::ranges::count(kRelayedAdminPaths, path) != 0)
         return exchange.respond(net::admin_error(404, name_the_database(path)));
     }
-    const auto database = open(database_key_of(request));
+    const std::string key = request.method == net::Method::kOptions ? std::string() : database_key_of(request);
+    // Browsers send these without asking the server first.
+    if (!databases_.contains(key) && !request.header("x-amz-target") && net::is_cross_origin(request) && !key.empty())
+      return exchange.respond(net::admin_error(403, "A web page can start a database only with a request of the API"));
+    const auto database = open(key);
     if (!database) return exchange.respond(database_refusal(database.error()));
     (*database)->relay(std::move(exchange));
   }
@@ -155,7 +163,7 @@ class DatabaseRouter final : public net::HttpHandler {
       return exchange.respond(net::admin_error(
           404, "Below /databases/KEY, POST /reset, /faults, /faults/clear, /hold or /drop, or GET /faults, /requests or /dev"));
     if (action == "/drop") return exchange.respond(net::admin_json(200, fmt::format(R"({{"dropped":{}}})", drop(key))));
-    const auto database = open(key);
+    const auto database = open(key, action == "/hold");
     if (!database) return exchange.respond(database_refusal(database.error()));
     if (action != "/hold") return (*database)->relay(std::move(exchange), action + query);
     if (holders_.contains(key))
@@ -215,6 +223,9 @@ net::AdminRoutes per_key_admin_routes(const std::string& instance, const std::at
     for (const net::Method method : {net::Method::kGet, net::Method::kPost})
       routes.push_back({method, std::string(path), anybody, refuse});
   }
+  // Commands ask for the nodes first.
+  routes.push_back(
+      net::get_route("/cluster", anybody, [](const auto&) { return net::admin_error(409, name_the_database("/...")); }));
   return routes;
 }
 

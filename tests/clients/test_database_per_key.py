@@ -89,6 +89,7 @@ def test_a_held_database_ends_with_its_connection():
             assert (hold.status, server.request("POST", "/databases/a/hold").status) == (200, 409)
             assert list(server.databases()) == ["a"]
         wait_until(lambda: not server.databases(), "the database is dropped")
+        assert b"is stopped" in call(server, "held-a").body and not server.databases()
 
 
 def test_a_database_that_fails_is_reported_and_others_go_on(tmp_path):
@@ -107,12 +108,15 @@ def test_only_the_routes_of_tests_are_open():
     with shared_server() as server:
         assert b"/databases/KEY/reset" in server.request("POST", "/reset").body
         assert server.request("POST", "/databases/a/reset", Origin="http://example.com").status == 403
+        assert server.request("GET", "/?X-Amz-Credential=a", Origin="http://example.com").status == 403
         for path in ("/databases/a/access", "/databases/a/reset/../access", "/databasesx/reset", "/databases/a"):
             assert server.request("POST", path).status == 404
         for key in ("%0a", "%ff", "k" * 129):
             assert server.request("POST", f"/databases/{key}/reset").status == 400
         assert server.databases() == {}
         assert raw_http.request(server.admin_port, "GET", "/readyz", None, {}).status == 200
+        done = subprocess.run([BINARY, "reset", "--admin", f"http://127.0.0.1:{server.admin_port}"], capture_output=True, check=False)
+        assert b"/databases/KEY" in done.stderr
 
 
 @pytest.mark.parametrize("how", ["kill", "stator stop"])
@@ -133,6 +137,7 @@ def test_databases_end_with_their_server(tmp_path, how):
         ("--database-per-key", "give in-memory and dev too"),
         ("--database-per-key --dev --auth=on", "cannot be combined with auth"),
         ("--database-per-key --dev --init=nowhere", "nowhere: No such file"),
+        ("--database-per-key --dev -sharedDb", "the opposite of -sharedDb"),
         ("--detach --exit-with-parent", "not both"),
     ],
 )

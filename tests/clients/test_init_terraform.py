@@ -60,6 +60,14 @@ def test_a_state_beside_other_definitions_is_read_only_if_it_is_named(tmp_path):
     assert project.names("infra/terraform.tfstate") == NAMES
 
 
+def test_a_jest_configuration_is_a_last_resort_too(tmp_path):
+    table = {"TableName": "Jest", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}], "BillingMode": "PAY_PER_REQUEST",
+             "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}
+    project = Project(tmp_path).write({"jest-dynalite-config.json": {"tables": [table]}})
+    assert project.names() == ["Jest"]
+    assert project.write({"infra/template.yaml": stack()}).names() == ["Orders"]
+
+
 def test_all_tables_are_exported_as_a_seed_folder(own_server, tmp_path):
     server = own_server(args=["--init", DATA / "state.json"])
     server.client().put_item(TableName="queue-mail", Item={"id": {"N": "1"}})

@@ -316,6 +316,24 @@ def test_the_same_tests_use_a_shared_server_without_a_binary(run_pytest):
         assert shared.databases() == {}
 
 
+def test_backups_and_outages_on_a_shared_server_are_as_on_an_own_one(run_pytest):
+    tests = """
+import pytest
+
+@pytest.mark.parametrize("stops", [False, True])
+def test_backup(stator_server, stator_client, stops):
+    stator_client.create_backup(TableName="Music", BackupName="mine")
+    assert len(stator_client.list_backups()["BackupSummaries"]) == 1
+    if stops:
+        stator_server.stop()
+        with pytest.raises(Exception, match="is stopped"):
+            stator_client.list_tables()
+"""
+    with shared_server() as shared:
+        output = run_pytest(tests, *PLUGIN, STATOR_TEST_SERVER=shared.endpoint)
+        assert "2 passed" in output, output
+
+
 def test_no_other_server_is_reset(run_pytest, own_server):
     server = own_server(args=["--dev"])
     table = tables.create(server.client())

@@ -224,6 +224,12 @@ def test_a_project_chooses_its_identity_and_leaves_the_others_alone(project, run
     assert "2 passed" in project.test(runner, "--maxWorkers=1")
 
 
+def test_a_project_whose_environment_was_replaced_cannot_call_aws(project):
+    project.write("jest.config.js", 'module.exports = { ...require("stator/jest").stator({ scope: "project" }), testEnvironment: "node" };')
+    project.write("a.test.js", 'test("a", () => expect(process.env.AWS_ENDPOINT_URL_DYNAMODB).toContain("No Stator server"));')
+    assert "1 passed" in project.test("jest")
+
+
 def test_an_existing_jest_configuration(project):
     settings = {"preset": "stator", "rootDir": "cases", "testEnvironmentOptions": {"stator": {"init": ["examples/music"]}}}
     project.write("cases/a.test.js", 'test("a", () => expect(require("stator").testServer().running).toBe(true));')

@@ -143,7 +143,7 @@ class _Endpoint:
     def close(self) -> None:
         for holder in list(self._holders):
             self.release(holder)
-        if self.reused and (self.reused.running or self.scope != "test"):
+        if self.reused:
             self.reused.stop()
         self._reservation.close()
 
@@ -315,7 +315,7 @@ def _fresh_server(config: pytest.Config) -> Iterator[Server]:
         yield server
     finally:
         endpoint.reporter.unwatch()
-        if server is not endpoint.reused:
+        if not config.getini("stator_reuse"):
             server.stop()
 
 

@@ -22,22 +22,21 @@ class SharedDatabase(Server):
     def __init__(self, server_url: str, region: str, credentials: tuple[str, str]) -> None:
         super().__init__(in_memory=True, region=region, credentials=credentials)
         self._server_url = server_url.rstrip("/")
-        self._endpoint_url = self._admin_url = f"{self._server_url}/databases/{uuid.uuid4()}"
+        self._endpoint_url = self._admin_url = f"{self._server_url}/databases/held-{uuid.uuid4()}"
         self._hold: http.client.HTTPResponse | None = None  # the server drops the database when this connection ends
 
     def start(self) -> Self:
         if self.running:
             return self
+        advice = " It must be the http:// endpoint of `stator serve --in-memory --dev --database-per-key`."
         try:
             self._check_server()
+            advice = ""
             self._hold = admin_call("POST", self.admin_url, "/hold", {})
             self.reset()
         except _FAILURES as error:
             self.stop()
-            raise ServerError(
-                f"STATOR_TEST_SERVER={self._server_url} gave no database ({error}). "
-                "It must be the http:// endpoint of `stator serve --in-memory --dev --database-per-key`."
-            ) from None
+            raise ServerError(f"STATOR_TEST_SERVER={self._server_url} gave no database ({error}).{advice}") from None
         return self
 
     def _check_server(self) -> None:
@@ -49,13 +48,12 @@ class SharedDatabase(Server):
             raise ServerError("it is another kind of server")
 
     def stop(self) -> None:
-        """Also drops a database that a client's request has created without start()."""
+        if self._hold is None:
+            return
         with contextlib.suppress(*_FAILURES):
-            self._check_server()
             self._admin("POST", "/drop")
-        if self._hold is not None:
-            self._hold.close()
-            self._hold = None
+        self._hold.close()
+        self._hold = None
 
     def kill(self) -> None:
         self.stop()
