@@ -76,8 +76,11 @@ extern "C" ssize_t pread(int file, void* buffer, size_t size, off_t offset) {
   if ((probed || shared().only_probed == 0) && needs_disk(file, size, offset)) {
     ++shared().reads;
     ++shared().waiting;
-    for (int64_t waited = 0; waited < shared().delay_micros; waited += kPollMicros)
+    int64_t waited = 0;
+    while (waited < shared().delay_micros) {
       usleep(static_cast<useconds_t>(std::min<int64_t>(shared().delay_micros, kPollMicros)));
+      waited += kPollMicros;
+    }
     --shared().waiting;
   }
   return read_now(file, buffer, size, offset);
