@@ -17,7 +17,11 @@ function explainFailedRun(code) {
 /** @type {typeof import("./jest.js").stator} */
 function stator(options = {}) {
   prepareRun(options);
-  if (options.scope !== "project") process.off("exit", explainFailedRun).prependListener("exit", explainFailedRun);
+  if (options.scope !== "project" && !process.listeners("exit").includes(explainFailedRun)) {
+    process.prependListener("exit", explainFailedRun);
+    // Without --forceExit, jest sets the exit code in a listener of its own, which ours has to follow.
+    process.once("beforeExit", () => hasNote("environment") || process.off("exit", explainFailedRun).on("exit", explainFailedRun));
+  }
   const guard = options.scope === "project" ? { setupFiles: [require.resolve("./jest_guard.js")] } : {};
   return { testEnvironment: require.resolve("./jest_environment.js"), testEnvironmentOptions: { stator: options }, ...guard };
 }
