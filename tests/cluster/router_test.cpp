@@ -151,7 +151,7 @@ std::vector<ClientCall> calls_by_number() {
 TEST_F(RouterTest, ATableThatWasMadeAnewIsNotTakenForTheOldOne) {
   for (const ClientCall& call : calls_by_number()) {
     router_->publish(routes_of(7, AttributeType::kS));
-    unheard_ = routes_of(8, AttributeType::kN);
+    current_ = routes_of(8, AttributeType::kN);
     asked_.clear();
     refreshes_ = 0;
     answer_ = [&](size_t) -> AnyAnswer { return call.answer; };
@@ -223,7 +223,7 @@ TEST_F(RouterTest, ATableThatWentIsLookedForOnceMore) {
   };
   for (const ClientCall& call : calls) {
     router_->publish(routes_of(7, AttributeType::kS));
-    unheard_ = routes_of(8, AttributeType::kS);
+    current_ = routes_of(8, AttributeType::kS);
     asked_.clear();
     refreshes_ = 0;
     answer_ = [&](size_t turn) -> AnyAnswer {

@@ -55,7 +55,7 @@ class RouterTest : public testing::Test, public Peers {
   void change_tables(const PartitionCall&, net::Done done) override { done(api::internal_error("No test changes tables")); }
   void refresh(std::chrono::steady_clock::time_point, size_t, MetadataBarrier::Then then) override {
     ++refreshes_;
-    if (unheard_) router_->publish(unheard_);
+    if (current_) router_->publish(current_);
     then(freshness_);
   }
 
@@ -97,7 +97,7 @@ class RouterTest : public testing::Test, public Peers {
   std::vector<PartitionId> asked_;                // one after the other
   bool asked_for_step_ = false;                   // the last time
   std::shared_ptr<const std::string> body_;       // of the requests
-  RoutesPtr unheard_;                             // what there is by now; null: what this node knows
+  RoutesPtr current_;                             // what there is by now; null: what this node knows
   Freshness freshness_ = Freshness::kFresh;
   size_t refreshes_ = 0;
   std::vector<std::pair<uint64_t, raft::Index>> asked_nodes_;  // each with the index that a follower needs
