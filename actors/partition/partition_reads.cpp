@@ -108,10 +108,10 @@ api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreVi
 
 StoreView::Keeps kept_by_read(const PartitionCall& call) {
   if (call.operation().kind() != api::OperationKind::kPage) return StoreView::Keeps::kNothing;
-  const auto* page = dynamic_cast<const api::PageRequest*>(call.request.get());
+  const auto& page = static_cast<const api::PageRequest&>(*call.request);
   // Expressions decode the attributes that they name, and a local index may fetch whole items.
-  if (page == nullptr || page->projection || (page->index_name && page->all_attributes)) return StoreView::Keeps::kDecodedRows;
-  return page->filter ? StoreView::Keeps::kFilteredRows : StoreView::Keeps::kPackedRows;
+  if (page.projection || (page.index_name && page.all_attributes)) return StoreView::Keeps::kDecodedRows;
+  return page.filter ? StoreView::Keeps::kFilteredRows : StoreView::Keeps::kPackedRows;
 }
 
 }  // namespace stator::actors

@@ -99,9 +99,9 @@ api::PageProgress RoutedPage::progress() const {
 size_t RoutedPage::count_likely_to_fit(Partitions next) const {
   constexpr uint64_t kAssumedItemBytes = 1024;
   constexpr double kExtrapolationMax = 1024;
-  const auto* request = dynamic_cast<const api::PageRequest*>(request_.get());
+  const auto& request = static_cast<const api::PageRequest&>(*request_);
   const double reached = hash_fraction(rest_.from);
-  if (request == nullptr || reached <= start_) return 0;
+  if (reached <= start_) return 0;
   size_t count = 0;
   for (; count < std::min(next.size(), kPartsAheadMax); ++count) {
     const std::string& end = count + 1 == next.size() ? rest_.to : next[count]->range.to;
@@ -110,7 +110,7 @@ size_t RoutedPage::count_likely_to_fit(Partitions next) const {
     api::PageProgress expected = progress();
     expected.scanned_count += static_cast<uint64_t>(factor * static_cast<double>(answer_->scanned_count + 1));
     expected.bytes_evaluated += static_cast<uint64_t>(factor * static_cast<double>(answer_->bytes_evaluated + kAssumedItemBytes));
-    if (api::is_page_full(*request, expected)) break;
+    if (api::is_page_full(request, expected)) break;
   }
   return count;
 }
