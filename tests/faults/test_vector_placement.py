@@ -139,7 +139,8 @@ def test_added_nodes_end_the_problem(own_cluster):
         return any(memory_problems(cluster.node(number)["admin_port"]) for number in cluster.numbers)
 
     wait_until(has_problem, "the problem is reported")
-    for number in (1, 2, 3):
-        cluster.add("--zone", cluster.node(number)["zone"])
+    # The zones are new, because the planner cannot pass a vector index to another node in its leader's own zone.
+    for zone in "xyz":
+        cluster.add("--zone", zone)
     cluster.wait_for(lambda status: len({one["leader"] for one in partitions(status, INDEX)} - {None}) == 6, "each node leads a part")
     wait_until(lambda: not has_problem(), "the problem is gone", interval=0.5)
