@@ -17,7 +17,7 @@ struct PeerStatus {
   State state = State::kProbe;
   Index match = 0;      // known to be stored there
   Index next = 0;       // sent up to before this
-  bool active = false;  // heard from since the last quorum check
+  bool active = false;  // has responded since the last quorum check
 };
 
 struct Status {

@@ -44,7 +44,8 @@ class PipelineDepth {
     average_ = average_ == 0 ? micros : (7 * average_ + std::min(micros, 2 * average_) + 7) / 8;
     const uint64_t waiting = average_ - std::min({average_, shortest_, shortest_before_});
     // It rises in steps, because the first samples cannot tell distance from waiting.
-    depth_ = static_cast<uint32_t>(std::clamp<uint64_t>(average_ / (waiting + 1), 1, std::min(2 * depth_, kMax)));
+    const uint32_t ceiling = std::min(2 * depth_, kMax);
+    depth_ = static_cast<uint32_t>(std::clamp<uint64_t>(average_ / (waiting + 1), 1, ceiling));
   }
 
   uint64_t begun_ = 0;

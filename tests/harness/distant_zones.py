@@ -61,7 +61,7 @@ def delay_packets(device, seconds):
     while os.getppid() == parent:
         if select.select([device], [], [], max(waiting[0][0] - time.monotonic(), 0) if waiting else 1)[0]:
             waiting.append((time.monotonic() + seconds, os.read(device, MTU)))
-        while waiting and waiting[0][0] <= time.monotonic():
+        if waiting and waiting[0][0] <= time.monotonic():
             os.write(device, waiting.popleft()[1])
 
 

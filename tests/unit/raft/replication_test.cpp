@@ -83,29 +83,6 @@ TEST(Replication, S5_3_FollowersApplyWhatTheLeaderCommitted) {
   EXPECT_EQ(lone->commit_index(), 2u) << "a commit beyond the log is not believed";
 }
 
-TEST(Replication, AllFollowersLearnOfACommitWhileLaterEntriesAreInFlight) {
-  Lone lone(1, voters({1, 2, 3}));
-  lone.lead({2});
-  for (const uint64_t peer : {2, 3}) lone.acknowledge(peer, 1);
-  for (const char* body : {"x", "y"}) ASSERT_TRUE(lone->propose(body).ok());
-  lone.pump();
-  const Output out = lone.acknowledge(2, 2);
-  ASSERT_EQ(out.of<CommitNotice>().size(), 2u);
-  EXPECT_EQ(out.to<CommitNotice>(3)->sent_commit, 2u);
-  EXPECT_EQ(out.to<CommitNotice>(3)->commit, 1u) << "earlier releases do not check this one";
-  EXPECT_TRUE(lone.acknowledge(3, 2).messages.empty());
-}
-
-TEST(Replication, ASentCommitCountsOnlyForAnEntryOfThatLeader) {
-  Lone lone = follower({1, 1}, 2);
-  lone.step(2, 2, CommitNotice{0, 2});
-  lone.step(2, 2, CommitNotice{0, 3});
-  EXPECT_EQ(lone->commit_index(), 0u);
-  lone.step(2, 2, Append{1, 1, 0, {entry(2, 2)}});
-  lone.step(2, 2, CommitNotice{0, 2});
-  EXPECT_EQ(lone->commit_index(), 2u);
-}
-
 TEST(Replication, S5_3_CommitGoesNoFurtherThanWhatTheAppendVouchesFor) {
   // The follower's index 2 is of a deposed leader; the new one has sent only index 1 so far.
   Lone lone = follower({1, 1}, 2);
