@@ -23,6 +23,7 @@ SEEDS = (50, 50_000)
 WORKERS = 16
 WORKER_SEED = 5_000
 TESTS = 200
+WORKER_TESTS = 20
 INDEXED = ("kind", "code")
 TABLE = {
     "TableName": "Products",
@@ -91,9 +92,9 @@ def measure_workers(binary: pathlib.Path, items: int) -> None:
             list(pool.map(lambda worker: [run_test(api, api, f"/databases/{worker}") for _ in range(tests)], range(WORKERS)))
             return time.perf_counter() - begun
 
-        first, rest = seconds_for(1), seconds_for(TESTS)
+        first, rest = seconds_for(1), seconds_for(WORKER_TESTS)
         memory = tree_memory_bytes(process.pid) / 1e6
-    print(f"{WORKERS} workers, {items:,} items: first tests {first:.2f} s, {WORKERS * TESTS:,} more {rest:.1f} s, {memory:.0f} MB")
+    print(f"{WORKERS} workers, {items:,} items: first tests {first:.2f} s, {WORKERS * WORKER_TESTS:,} more {rest:.1f} s, {memory:.0f} MB")
 
 
 def main() -> None:
