@@ -2,15 +2,17 @@
 
     deploy/python bench/baseline.py OTHER/stator
     deploy/python bench/baseline.py OTHER/stator --only requests --starts 3 --rounds 8 --seconds 1     for a noisy machine; 4 minutes
+    deploy/python bench/baseline.py OTHER/stator --only cluster      puts on three nodes, with 1 and 64 partitions
 
 Needs wrk: deploy/install bench.
 """
 
 import argparse
+import contextlib
 import pathlib
 import statistics
 
-from comparison import in_turns, shared
+from comparison import cluster, in_turns, shared
 from comparison.job_times import JOBS, time_jobs, write_items
 from comparison.options import at_least
 from comparison.process import run_script
@@ -32,6 +34,16 @@ def compare_requests(binaries: dict[str, pathlib.Path], cores: int, options: arg
         in_turns.report(samples[kind])
 
 
+def compare_clusters(binaries: dict[str, pathlib.Path], partitions: int, options: argparse.Namespace) -> None:
+    with shared.scratch_folder() as folder, contextlib.ExitStack() as stack:
+        runners = {
+            name: cluster.start_stator(argparse.Namespace(binary=binary, flags=[]), folder / name, stack, partitions)["nodes"]
+            for name, binary in binaries.items()
+        }
+        print(f"PutItem on three nodes with --partitions-per-table {partitions}")
+        in_turns.compare(runners, options)
+
+
 def compare_jobs(binaries: dict[str, pathlib.Path], options: argparse.Namespace) -> None:
     rounds: dict[str, list[dict[str, float]]] = {name: [] for name in binaries}
     with shared.scratch_folder() as folder:
@@ -48,15 +60,18 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("baseline", type=pathlib.Path, help="the other build of stator")
     parser.add_argument("--items", type=int, default=100_000, help="items of the import and the backup (default: 100,000)")
-    parser.add_argument("--only", choices=["requests", "jobs"], help="only puts and gets, or only the import, the backup and the restore")
+    parser.add_argument("--only", choices=["requests", "cluster", "jobs"], help="only puts and gets, only a cluster, or only the three jobs")
     parser.add_argument("--starts", type=at_least(1), default=1, help="times that the puts and gets are run, on new servers (default: 1)")
     in_turns.add_options(parser)
     options = parser.parse_args()
     binaries = {"baseline": options.baseline.resolve(), "this": shared.BINARY}
-    if options.only != "jobs":
+    if options.only in (None, "requests"):
         for cores in (2, 8):
             compare_requests(binaries, cores, options)
-    if options.only != "requests":
+    if options.only in (None, "cluster"):
+        for partitions in (1, cluster.MANY_PARTITIONS):
+            compare_clusters(binaries, partitions, options)
+    if options.only in (None, "jobs"):
         compare_jobs(binaries, options)
 
 

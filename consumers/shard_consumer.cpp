@@ -63,7 +63,24 @@ void ShardConsumer::log_loss(const std::string& text) const { services_.member.w
 // False: it was told to stop meanwhile.
 bool ShardConsumer::pause(milliseconds time) { return os::sleep_for(time, stop_.get_token()) && !stopped(); }
 
+// Waits for a failed batch's next attempt. It must not keep other shards waiting for memory meanwhile, so it then stops this
+// consumer, and the next one reads the batch again. Returns false if it has stopped.
+bool ShardConsumer::back_off(const Record& first, int64_t failures, milliseconds time) {
+  constexpr milliseconds kHoldTimeMax{1000};
+  const auto next_attempt = steady_clock::now() + time;
+  for (; time > kHoldTimeMax && !stopped(); time -= kHoldTimeMax) {
+    if (memory_.delays_others()) {
+      services_.member.suspended->add(shard_.id, first.sequence, failures, next_attempt);
+      stop();
+    }
+    pause(kHoldTimeMax);
+  }
+  return pause(time);
+}
+
 void ShardConsumer::run() {
+  const milliseconds backoff_left = services_.member.suspended->time_to_next_attempt(shard_.id, steady_clock::now());
+  if (backoff_left.count() > 0) pause(backoff_left);
   while (!stopped() && !reader_.ended()) {
     collect();
     if (!records_.empty() && confirm_options()) hand_on();
@@ -268,9 +285,10 @@ std::optional<Delivery> ShardConsumer::attempt(const Records& records) {
 void ShardConsumer::hand_on(const Records& all) {
   const ConsumerOptions& options = services_.options.consumer;
   Records records = all;
-  int64_t failures = 0;
+  int64_t failures = services_.member.suspended->failures(shard_.id, all.front()->sequence);
   int status = 0;
   auto backoff = kDeliveryBackoff;
+  for (int64_t i = 0; i < failures && !backoff.at_max(); ++i) (void)backoff.next();
   while (!records.empty()) {
     while (!stopped() && !services_.may_deliver()) pause(kRetryPause);
     if (stopped()) return;
@@ -305,9 +323,7 @@ void ShardConsumer::hand_on(const Records& all) {
     }
     if (options.retries >= 0 && failures >= options.retries) return give_up(records, {problem, false, failures + 1, status});
     if (failures++ == 0) warn(problem + "; trying again");
-    // A batch that may fail for ever must not keep other shards waiting. The shard's next consumer reads it again.
-    if (options.retries < 0 && backoff.at_max() && memory_.delays_others()) return stop();
-    if (!pause(backoff.next()) || !confirm_options()) return;
+    if (!back_off(*records.front(), failures, backoff.next()) || !confirm_options()) return;
   }
 }
 
@@ -356,7 +372,7 @@ void ShardConsumer::give_up(const Records& records, const DropCause& cause) {
     // Records that are kept nowhere are not done with.
     for (auto backoff = kDeliveryBackoff; !keep_failure(line);) {
       report(problem + "; the destination of failures does not take the records", {});
-      if (!pause(backoff.next())) return;
+      if (!back_off(*records.front(), cause.calls, backoff.next())) return;
     }
   }
   log_loss(std::to_string(records.size()) + " records are given up, from " + records.front()->sequence + " to " +

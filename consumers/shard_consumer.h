@@ -27,6 +27,7 @@
 #include "consumers/options.h"
 #include "consumers/record_memory.h"
 #include "consumers/shard_reader.h"
+#include "consumers/suspended_retries.h"
 #include "consumers/warning_filter.h"
 #include "model/backoff.h"
 #include "os/mutex.h"
@@ -48,6 +49,7 @@ struct MemberServices {
   std::string process = {};             // process_tag() of the node that runs the member, if one does
   IdleMembers* idle_members = nullptr;  // of that node
   std::shared_ptr<RecordMemory> memory = std::make_shared<RecordMemory>();
+  std::shared_ptr<SuspendedRetries> suspended = std::make_shared<SuspendedRetries>();
 };
 
 // How a gap is logged and reported. `what`: "the records after ...".
@@ -101,6 +103,7 @@ class ShardConsumer {
   void warn(const std::string& text) const;
   void log_loss(const std::string& text) const;
 
+  bool back_off(const Record& first, int64_t failures, std::chrono::milliseconds time);
   bool admit_page(size_t bytes);
   void fetch();
   void add(const api::json::Value& record);

@@ -47,7 +47,8 @@ void publish_wait_reason(NodeContext& node, const std::string& name, const std::
 size_t ArchiveJobs::affordable_steps(size_t lane) const {
   const uint64_t bytes = kArchiveStepBytes[lane];
   if (bytes == 0) return kArchiveJobsMax;
-  return std::clamp<size_t>(client_.services().memory->free(running_[lane] * bytes) / 3 / bytes, 1, kArchiveJobsMax);
+  const size_t least = lane == static_cast<size_t>(ArchiveLane::kLong) ? 2 : 1;  // one import must not hold up all backups
+  return std::clamp<size_t>(client_.services().memory->free(running_[lane] * bytes) / 3 / bytes, least, kArchiveJobsMax);
 }
 
 void ArchiveJobs::want(ArchiveJob wanted) {

@@ -136,7 +136,9 @@ void JournalService::relay(const std::string& from, const std::string& body, net
 void JournalService::deliver(const Journal& journal, std::string envelope, net::Reply reply) {
   const size_t bytes = envelope.size();
   const size_t before = received_bytes_.fetch_add(bytes);
-  if (before >= kJournalAssuredBytes && (before + bytes > kJournalReceivedBytesMax || !services_.memory->admits(before, bytes))) {
+  constexpr size_t kSmallEnvelopeBytes = 4096;  // heartbeats and votes must not wait for another journal's entries
+  const bool has_room = bytes <= kSmallEnvelopeBytes || services_.memory->admits(before, bytes);
+  if (before >= kJournalAssuredBytes && (before + bytes > kJournalReceivedBytesMax || !has_room)) {
     received_bytes_ -= bytes;
     return reply(model::Failure(std::string("too many messages wait for a journal's voter")));
   }

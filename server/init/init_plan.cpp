@@ -132,11 +132,12 @@ class InitPlanner {
   void read_last_resorts() {
     const bool has_tables = table_count_ != 0;
     const auto is_state = [](const InitPath& file) { return has_extension(file, {".tfstate"}); };
-    if (!std::ranges::all_of(last_resorts_, is_state)) std::erase_if(last_resorts_, is_state);
+    const bool has_json = !std::ranges::all_of(last_resorts_, is_state);
     for (const InitPath& file : last_resorts_) {
       if (std::ranges::count(sources_, file.string(), &DefinitionSource::file) != 0) continue;
-      if (has_tables) warn(file.string() + " is skipped, since other files define tables: name it with --init to read it");
-      if (has_tables || !read_source(file, Mention::kTable)) continue;
+      const bool is_skipped = has_tables || (has_json && is_state(file));
+      if (is_skipped) warn(file.string() + " is skipped, since other files define tables: name it with --init to read it");
+      if (is_skipped || !read_source(file, Mention::kTable)) continue;
       const auto is_beside = [&](const InitPath& other) { return other.parent_path() == file.parent_path(); };
       std::ranges::copy_if(far_files_, std::back_inserter(near_files_), is_beside);
       std::erase_if(far_files_, is_beside);

@@ -22,14 +22,14 @@ def small_server(own_server, tmp_path):
     return own_server(data_dir=tmp_path / "data", args=flags)
 
 
-def trigger_with_backlog(server, hook, count):
+def trigger_with_backlog(server, hook, count, *more):
     client = server.client(attempts=10)
     table = tables.create(client, StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"})
     keys = sorted(map(str, range(count)))
     for key in keys:
         client.put_item(TableName=table, Item={"pk": {"S": key}, "body": BODY})
     options = ["--webhook", hook.url, "--from", "trim_horizon", "--timeout", "300", "--endpoint-url", server.endpoint]
-    created = commands.run("trigger", "create", table, *options)
+    created = commands.run("trigger", "create", table, *options, *more)
     assert created.returncode == 0, created.stdout
     return keys
 
@@ -56,7 +56,20 @@ def test_a_hanging_trigger_holds_part_of_the_share_and_stops_no_other(small_serv
     wait_until(lambda: small_server.metric(USED) == 0, "the memory is given back")
 
 
-def test_backups_that_do_not_fit_run_one_after_another(small_server):
+def test_shards_that_wait_for_a_retry_give_way_to_others(small_server):
+    tried = set()
+
+    def refuse(event):
+        tried.add(names(event["Records"])[0])
+        event["Records"].clear()
+        return 500, ""
+
+    with contextlib.closing(Webhook(refuse)) as failing:
+        trigger_with_backlog(small_server, failing, 4 * SHARDS, "--retries", "1000")
+        wait_until(lambda: len(tried) >= 6, "more shards have had their turn than fit at once")
+
+
+def test_backups_that_do_not_fit_wait_for_their_turn(small_server):
     client = small_server.client(attempts=10)
     table = tables.create(client)
     for key in range(20):
@@ -66,7 +79,7 @@ def test_backups_that_do_not_fit_run_one_after_another(small_server):
 
     def are_complete():
         for _ in during(0.1, 0.01):
-            assert small_server.metric(USED) <= 30 * MIB
+            assert small_server.metric(USED) <= 2 * 30 * MIB
         return [backup["BackupStatus"] for backup in client.list_backups()["BackupSummaries"]] == ["AVAILABLE"] * 4
 
     wait_until(are_complete, "all backups are complete")
