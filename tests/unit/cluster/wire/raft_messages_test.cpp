@@ -129,6 +129,14 @@ TEST(RaftMessages, EveryKindTravelsWhole) {
 
 TEST(RaftMessages, TheBytesStay) { expect_golden("raft_bundle", encode_raft_messages(bundle())); }
 
+TEST(RaftMessages, EarlierReleasesSendNoWindowAndNoSentCommit) {
+  auto received = decode_raft_messages(read_golden("raft_bundle_without_window"));
+  ASSERT_TRUE(received.ok());
+  ASSERT_EQ(received->size(), bundle().size());
+  ExpectEqual{}(std::get<raft::CommitNotice>((*received)[4].message.body), raft::CommitNotice{24, 0});
+  ExpectEqual{}(std::get<raft::SnapshotAck>(received->back().message.body), raft::SnapshotAck{31, 32, 33, 0});
+}
+
 TEST(RaftMessages, ABundleOfNothing) {
   auto received = decode_raft_messages(encode_raft_messages({}));
   ASSERT_TRUE(received.ok());
