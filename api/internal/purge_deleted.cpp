@@ -54,7 +54,12 @@ void purge_documents(const TableView& tables, Effects& effects) {
     return true;
   });
   for (const Kind kind : {Kind::kExport, Kind::kImport, Kind::kBulkPut}) {
-    tables.list_indexed({kind, DocumentIndex::kEnded}, "", [&](const std::string& name, const std::string&) {
+    tables.list_indexed({kind, DocumentIndex::kEnded}, "", [&](const std::string& name, const std::string& document) {
+      // The owner of a bulk put that a reset has ended can still ask for the cause (docs/develop/bulk_put.md).
+      if (kind == Kind::kBulkPut) {
+        const auto record = decode_bulk_record(name, document);
+        if (record && record->progress.failure_code == "DynamoDBResourceNotFoundException") return true;
+      }
       effects.documents.push_back({{kind, name}, std::nullopt});
       return true;
     });
