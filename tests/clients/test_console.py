@@ -41,6 +41,7 @@ def test_a_new_server_says_what_to_do_in_each_view(console, own_server):
     assert f"{admin(server)}/console\n" in server.log_tail()
     console.page.goto(f"{admin(server)}/console/")
     expect(console.page.locator("#health")).to_have_text("Healthy")
+    console.follow("Cluster")
     expect(console.card("Partitions")).to_contain_text("No tables yet")
     for view, texts in {
         "Tables": ["No tables yet"],
