@@ -53,7 +53,8 @@ def stored(tmp_path_factory):
         index_keys = [{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": "rank", "KeyType": "RANGE"}]
         index = {"IndexName": "ranked", "KeySchema": index_keys, "Projection": {"ProjectionType": "ALL"}}
         tables.create(client, name="indexed", sort_key=True, attributes=["rank"], LocalSecondaryIndexes=[index])
-        tables.put_many(client, "indexed", (item(number) | {"sk": {"S": "old"}} for number in range(100)))
+        # Their sizes have to fill more blocks than a start reads.
+        tables.put_many(client, "indexed", (key(number) | {"sk": {"S": "old"}} for number in range(2 * ITEMS)))
         tables.create(client, name="points", VectorIndexes=[vector_index()])
         tables.put_many(client, "points", (point(str(number), number, 0, padding=PADDING) for number in range(100)))
         wait_until(lambda: len(nearest(client, "points")) == 100, "the index has all points")
@@ -155,10 +156,10 @@ def test_the_keys_of_a_request_or_an_entry_are_read_side_by_side(cold, cores):
     assert responses == [{"Attributes": item(number)} for number in range(400, 460)]
 
 
-@pytest.mark.parametrize("first", [0, 100], ids=["existing", "new"])
+@pytest.mark.parametrize("first", [0, 2 * ITEMS], ids=["existing", "new"])
 def test_the_sizes_of_collections_are_read_outside_the_turn(cold, first):
     node = cold(cores=2)
-    puts = [("PutItem", {"TableName": "indexed", "Item": key(first + number) | {"sk": {"S": "new"}}}) for number in range(10)]
+    puts = [("PutItem", {"TableName": "indexed", "Item": key(first + number) | {"sk": {"S": "new"}}}) for number in range(20)]
     assert node.at_the_disk(puts, 1, lambda: node.call(get(0))) == [{}] * len(puts)
 
 
