@@ -100,7 +100,7 @@ def options_of(command: Help, shared: dict[str, Rows]) -> Iterator[str]:
                 own = {term: text for term, text in rows.items() if term not in options}
                 elsewhere.append(f"It takes the [options for the {port}](#options-for-the-{port.lower().replace(' ', '-')}).")
         if heading.endswith(SETTINGS_OF_NODES) or is_serve:
-            settings += [code(term.split()[0]) for term in rows]
+            settings += [code(term[term.index("--") :].split()[0]) for term in rows]
         elif own:
             yield option_table(heading, own)
     if settings:
