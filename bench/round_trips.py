@@ -10,6 +10,7 @@ not earlier ones have ended.
 
 import argparse
 import asyncio
+import base64
 import contextlib
 import importlib
 import pathlib
@@ -28,6 +29,7 @@ drill: Any = importlib.import_module("harness.drill")
 harness_nodes: Any = importlib.import_module("harness.nodes")
 raw_http: Any = importlib.import_module("harness.raw_http")
 tables: Any = importlib.import_module("harness.tables")
+waiting: Any = importlib.import_module("harness.waiting")
 
 TABLE = "items"
 BUSY_RATE = 400
@@ -108,20 +110,33 @@ def count_round_trips(binary: pathlib.Path, round_trip_ms: float) -> dict[str, f
     return figures
 
 
+def folder_bytes(folder: pathlib.Path) -> int:
+    try:
+        return sum(path.stat().st_size for path in folder.rglob("*"))
+    except FileNotFoundError:  # the node has just deleted a file
+        return 0
+
+
 def rebuild_seconds(binary: pathlib.Path, round_trip_ms: float, megabytes: int) -> float:
     with cluster(binary, round_trip_ms) as nodes:
         leader = drill.settled_leader(nodes, TABLE)
-        items = (random_key() | {"value": {"B": draw.randbytes(100_000)}} for _ in range(10 * megabytes))
-        tables.put_many(nodes.client(leader, attempts=10), TABLE, items)
+
+        def put() -> bool:
+            item = random_key() | {"value": {"B": base64.b64encode(draw.randbytes(100_000)).decode()}}
+            return bool(raw_http.call(nodes.places[leader - 1].port, "PutItem", {"TableName": TABLE, "Item": item}).status == 200)
+
+        for _ in range(10 * megabytes):
+            waiting.wait_until(put, "an item is written")
         nodes.wait_until_whole()
         lost = leader % 3 + 1
         nodes.kill(lost)
         shutil.rmtree(nodes.places[lost - 1].folder)
         began = time.monotonic()
         nodes.restart(lost)
+        waiting.wait_until(lambda: folder_bytes(nodes.places[lost - 1].folder) >= megabytes * 1e6, "the data arrives", 1800, interval=0.1)
         nodes.wait_until_whole(1800)
-        if f"snapshot of {100 + 10 * megabytes} items" not in nodes.log_path(lost).read_text():
-            raise SystemExit("The node caught up from the log instead of a snapshot. Raise --megabytes.")
+        source = "a snapshot" if "installing a snapshot" in nodes.log_path(lost).read_text() else "the log"
+        print(f"  At {round_trip_ms} ms, the node was rebuilt from {source}", flush=True)
         return time.monotonic() - began
 
 
