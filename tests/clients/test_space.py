@@ -52,7 +52,7 @@ def test_a_limit_stops_only_the_growth_of_its_table(own_cluster):
     wait_until(lambda: mebibytes(cluster, table) == [6, 6, 0, 0], "all partitions are counted")
     space(cluster, "default-limit", "10MB")
     wait_for_puts(cluster, table, 400)
-    assert f"table {table} is over its space limit" in cluster.run("status").stdout
+    wait_until(lambda: f"table {table} is over its space limit" in cluster.run("status").stdout, "the status names the table")
 
     new = item("new", 1)
     refusals = [
