@@ -14,6 +14,7 @@ from harness.waiting import wait_until
 
 MIB = 1 << 20
 ADMIN_CONNECTIONS = 256
+ADMIN_HANDSHAKES = ADMIN_CONNECTIONS // 2
 # After ten seconds the server closes silent connections anyway, and a probe would get through without eviction.
 BEFORE_STRANGERS_EXPIRE_S = 9
 HELD = {
@@ -49,9 +50,13 @@ def test_probes_are_answered_while_strangers_begin_no_handshake(own_server, tmp_
         server.process.send_signal(signal.SIGSTOP)
         try:
             connections = [stack.enter_context(raw_http.connect(server.admin_port)) for _ in range(3 * ADMIN_CONNECTIONS)]
-            connections[-1].settimeout(BEFORE_STRANGERS_EXPIRE_S)
+            for connection in connections:
+                connection.settimeout(BEFORE_STRANGERS_EXPIRE_S)
         finally:
             server.process.send_signal(signal.SIGCONT)
+        # Each eviction waits for two threads in turn, so on a busy machine all of them together may outlast the timeout.
+        for evicted in connections[:-ADMIN_HANDSHAKES]:
+            assert evicted.recv(1) == b""
         with server.tls().wrap_socket(connections[-1], server_hostname="127.0.0.1") as last:
             last.sendall(HELD["a whole request"])
             assert last.recv(100).startswith(b"HTTP/1.1 200")
