@@ -183,7 +183,9 @@ def test_pages_and_searches_wait_side_by_side_and_their_threads_end(cold):
 
 def test_slow_reads_are_predicted_on_a_file_system_without_nowait(cold):
     node = cold(cores=8, has_nowait=False)
+    # One fast read of a file ends the prediction, so the start's reads have to be over, and the disk stays slow until it hangs.
+    wait_until(lambda: node.server.metric("stator_vector_cached") == 100, "the vectors are cached")
     with node.disk.delayed(1000):
         node.call(batch_get(range(100)))
-    responses = node.at_the_disk([get(number) for number in range(100, 200)], 16)
+        responses = node.at_the_disk([get(number) for number in range(100, 200)], 16)
     assert responses == [{"Item": item(number)} for number in range(100, 200)]
