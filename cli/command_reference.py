@@ -6,6 +6,7 @@ The layout of the help is Stator's own (cli/options/command_help.cpp), so the pa
 """
 
 import argparse
+import collections
 import dataclasses
 import pathlib
 import re
@@ -23,8 +24,14 @@ information, and `python3 cli/command_reference.py` generates this page from it.
 
 In a description, square brackets enclose the default, and a name such as `AWS_PROFILE` is the environment variable that
 sets the option. [Configuration](configuration.md) explains the settings, and how commands find their server."""
-# Most commands have one of two groups of options that select a server. The page shows each once, as the command here has it.
-SHARED_OPTIONS = {"API port": ("sql",), "admin port": ("user", "list")}
+# Groups of options that the page shows only once, with the sentence that introduces each.
+GROUPS = {
+    "API port": "These options select the server for the commands that connect to its API port.",
+    "admin port": "These options select the server for the commands that connect to its admin port.",
+    "handler": "These options say how a consumer group or a trigger [delivers records](streams.md#delivery).",
+}
+# Any other option is described only once if this many commands have it with the same description.
+COMMON_USES_MIN = 5
 SETTINGS_OF_NODES = "(for all nodes, stored in the folder)"
 # A description begins after two spaces or on the next line, and its further lines are indented more than a term.
 ROW = re.compile(r"^  (\S+(?: \S+)*)(.*(?:\n   .*)*)", re.MULTILINE)
@@ -41,6 +48,8 @@ class Help:
     sections: dict[str, Rows] = dataclasses.field(default_factory=dict)
     notes: list[str] = dataclasses.field(default_factory=list)
     examples: str = ""
+    groups: list[str] = dataclasses.field(default_factory=list)
+    settings: list[str] = dataclasses.field(default_factory=list)
 
 
 def read_help(binary: pathlib.Path, words: tuple[str, ...]) -> Help:
@@ -88,51 +97,89 @@ def option_table(heading: str, rows: Rows) -> str:
     return table(heading, {code(term): text for term, text in rows.items()})
 
 
-def options_of(command: Help, shared: dict[str, Rows]) -> Iterator[str]:
-    """Tables of the command's own options, and then links to those that are described elsewhere."""
-    is_serve = command.words == ("serve",)
-    settings: list[str] = []
-    elsewhere: list[str] = []
-    for heading, rows in command.sections.items():
-        own = rows
-        for port, options in shared.items():
-            if options.items() <= rows.items():
-                own = {term: text for term, text in rows.items() if term not in options}
-                elsewhere.append(f"It takes the [options for the {port}](#options-for-the-{port.lower().replace(' ', '-')}).")
-        if heading.endswith(SETTINGS_OF_NODES) or is_serve:
-            settings += [code(term[term.index("--") :].split()[0]) for term in rows]
-        elif own:
-            yield option_table(heading, own)
-    if settings:
-        purpose = "are described with the configuration" if is_serve else "apply to all nodes, and are stored in the folder"
-        sentence = f"These [settings](configuration.md#stator-serve) {purpose}: {', '.join(settings)}."
-        yield textwrap.fill(sentence, 120, break_on_hyphens=False)
-    yield from elsewhere
-
-
-def paragraphs_of(binary: pathlib.Path, words: tuple[str, ...], shared: dict[str, Rows], inherited: str = "") -> Iterator[str]:
-    """The command and all commands below it. They do not repeat the examples that they have `inherited`."""
+def read_all(binary: pathlib.Path, words: tuple[str, ...] = ()) -> Iterator[Help]:
     command = read_help(binary, words)
+    yield command
+    for name in command.commands:
+        yield from read_all(binary, (*words, name))
+
+
+def long_name(term: str) -> str:
+    return code(term[term.index("--") :].split()[0])
+
+
+def extract_shared(command: Help, groups: dict[str, Rows]) -> None:
+    """Replaces the rows of settings and of groups of options with their names."""
+    for heading, rows in command.sections.items():
+        if heading.endswith(SETTINGS_OF_NODES) or command.words == ("serve",):
+            command.settings += map(long_name, rows)
+            command.sections[heading] = {}
+        for name, options in groups.items():
+            if options.items() <= rows.items():
+                command.groups.append(name)
+                command.sections[heading] = {term: text for term, text in rows.items() if term not in options}
+
+
+def rows_of(command: Help) -> list[tuple[str, str]]:
+    return [row for rows in command.sections.values() for row in rows.items()]
+
+
+def options_of(command: Help, common: Rows) -> Iterator[str]:
+    """Tables of the command's own arguments and options, and then links to those that are described elsewhere."""
+    own: dict[str, Rows] = collections.defaultdict(dict)
+    links: list[str] = []
+    for heading, rows in command.sections.items():
+        for term, text in rows.items():
+            if common.get(term) == text:
+                links.append(f"[{long_name(term)}](#common-options)")
+            else:
+                own["Parameter" if heading in ("Arguments", "Options") else heading][term] = text
+    yield from (option_table(heading, rows) for heading, rows in own.items())
+    links += [f"the [{name} options](#{name.lower().replace(' ', '-')}-options)" for name in command.groups]
+    if links:
+        yield f"It {'also takes' if own else 'takes'} {', '.join(links[:-1])}{' and ' if links[1:] else ''}{links[-1]}."
+    if command.settings:
+        purpose = "are described with the configuration" if command.words == ("serve",) else "apply to all nodes, and are stored in the folder"
+        sentence = f"These [settings](configuration.md#stator-serve) {purpose}: {', '.join(command.settings)}."
+        yield textwrap.fill(sentence, 120, break_on_hyphens=False)
+
+
+def paragraphs_of(command: Help, commands: dict[tuple[str, ...], Help], common: Rows) -> Iterator[str]:
+    """A command with subcommands leaves their summaries to them, and also the examples if each has its own."""
+    words = command.words
+    below = [commands[(*words, name)] for name in command.commands]
     if words:
         yield f"{'#' * (len(words) + 1)} stator {' '.join(words)}"
         yield f"{prose(command.summary)}."
-    yield f"```text\n{command.usage}\n```"
-    if command.commands:
-        yield table("Command", {link((*words, name)): summary for name, summary in command.commands.items()})
-    yield from options_of(command, shared)
+    if rows_of(command) or not below:
+        yield f"```text\n{command.usage}\n```"
+    if not words:
+        yield table("Command", {link((name,)): summary for name, summary in command.commands.items()})
+    elif below:
+        yield textwrap.fill(f"Subcommands: {', '.join(link(one.words) for one in below)}.", 120, break_on_hyphens=False)
+    yield from options_of(command, common)
     yield from map(prose, command.notes)
-    if command.examples != inherited:
+    is_inherited = words and command.examples == commands[words[:-1]].examples
+    if not is_inherited and (not below or any(one.examples == command.examples for one in below)):
         yield f"For example:\n\n```text\n{command.examples}\n```"
-    for name in command.commands:
-        yield from paragraphs_of(binary, (*words, name), shared, command.examples)
 
 
 def page(binary: pathlib.Path) -> str:
-    shared = {port: read_help(binary, words).sections["Server"] for port, words in SHARED_OPTIONS.items()}
-    paragraphs = [INTRODUCTION, *paragraphs_of(binary, (), shared)]
-    for port, options in shared.items():
-        purpose = f"These options select the server for the commands that connect to its {port}."
-        paragraphs += [f"## Options for the {port}", purpose, option_table("Options", options)]
+    commands = {command.words: command for command in read_all(binary)}
+    consume, trigger = commands["stream", "consume"].sections["Options"], commands["trigger", "update"].sections["Options"]
+    groups = {
+        "API port": commands[("sql",)].sections["Server"],
+        "admin port": commands["user", "list"].sections["Server"],
+        "handler": {term: text for term, text in consume.items() if trigger.get(term) == text},
+    }
+    for command in commands.values():
+        extract_shared(command, groups)
+    uses = collections.Counter(row for command in commands.values() for row in rows_of(command))
+    common = {term: text for (term, text), count in uses.items() if term.startswith("-") and count >= COMMON_USES_MIN}
+    paragraphs = [INTRODUCTION, *(paragraph for command in commands.values() for paragraph in paragraphs_of(command, commands, common))]
+    paragraphs += ["## Common options", option_table("Option", common)]
+    for name, options in groups.items():
+        paragraphs += [f"## {name[0].upper()}{name[1:]} options", GROUPS[name], option_table("Option", options)]
     return "\n\n".join(paragraphs) + "\n"
 
 

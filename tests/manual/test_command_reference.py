@@ -21,6 +21,6 @@ def test_the_page_has_every_option_of_every_command():
     sections = dict(re.findall(r"^#+ ([^\n]*)\n(.*?)(?=^#|\Z)", PAGE.read_text(), re.MULTILINE | re.DOTALL))
     for words, text in all_help():
         section = sections[" ".join(["stator", *words]) if words else "Commands"].partition("For example:")[0]
-        section += "".join(sections[f"Options for {port}"] for port in re.findall(r"\[options for (.*?)\]", section))
+        section += "".join(sections[group[0].upper() + group[1:]] for group in re.findall(r"\[([\w ]+ options)\]\(#", section))
         options = set(re.findall(r"^  (?:-\w, )?(--[\w-]+)", text, re.MULTILINE))
         assert options - set(re.findall(r"--[\w-]+", section)) <= {"--help"}, words

@@ -1,5 +1,5 @@
-"""docs/reference/configuration.md lists each setting of `stator serve` with its variable and default, and each flag of `stator cluster`. The
-manual page and the service's configuration have the settings, too. No code but the table lists settings."""
+"""docs/reference/configuration.md lists each setting of `stator serve` with its variable and default. The manual page and the service's
+configuration have the settings, too, and commands.md has each flag of `stator cluster`. No code but the table lists settings."""
 
 import re
 
@@ -69,8 +69,8 @@ def test_each_flag_of_the_launcher_has_its_row():
     declared = re.findall(r'(?:flag|flag_function|option|text|number|parsed)\(\s*"(-[^"]+)"', source)
     flags = {flag for names in declared for flag in names.split(",")}
     assert len(flags) > 10
-    launcher = text(PAGE).split("## `stator cluster`")[1]
-    assert sorted(flags - set(re.findall(r"`(-[a-z-]+)`", launcher))) == []
+    launcher = text("docs/reference/commands.md")
+    assert sorted(flags - set(re.findall(r"(?<![\w-])-[a-z-]+", launcher))) == []
 
 
 def test_the_manual_page_has_each_setting():
