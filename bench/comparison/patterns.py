@@ -17,10 +17,9 @@ from comparison.process import processor_ms, say
 from comparison.results import Raw
 from comparison.step_load import Progress
 
-LEAD_AIM, GROWTH_AIM = 2, 1.5
-INTRODUCTION = f"""`bench/compare --patterns` repeats the step of each pattern on a new table. All servers keep their data on disk.
-The lead is Stator's rate divided by the best other one; the aim is {LEAD_AIM}. The growth is Stator's CPU time for a step in the second
-half of the steps, divided by that in the first tenth; the aim is at most {GROWTH_AIM}. Figures that miss their aim are bold.
+INTRODUCTION = """`bench/compare --patterns` repeats the step of each pattern on a new table. All servers keep their data on disk.
+The lead is Stator's rate divided by the best other one. The growth is Stator's CPU time for a step in the second
+half of the steps, divided by that in the first tenth.
 
 """
 
@@ -102,17 +101,14 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list
 
 
 def row_of(runs: dict[str, Raw], name: str) -> list[str]:
-    def judged(figure: float, meets_aim: bool) -> str:
-        return tables.number(figure) if meets_aim else f"**{tables.number(figure)}**"
-
     rates = {server: run["plain"][name]["rate"] for server, run in runs.items()}
     row = [PATTERNS[name].title, *map(tables.number, rates.values())]
     if tables.OURS not in runs:
         return row + 3 * [tables.NOTHING]
     ours, best = rates.pop(tables.OURS), max(rates.values(), default=0)
-    row.append(judged(ours / best, ours >= LEAD_AIM * best) if best else tables.NOTHING)
+    row.append(tables.number(ours / best) if best else tables.NOTHING)
     growths = (runs[tables.OURS][kind][name]["late"] / runs[tables.OURS][kind][name]["early"] for kind in ("plain", "global"))
-    return row + [judged(growth, growth <= GROWTH_AIM) for growth in growths]
+    return row + [tables.number(growth) for growth in growths]
 
 
 def text(raw: Raw) -> str:

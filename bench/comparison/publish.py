@@ -76,8 +76,7 @@ def headline(saved: dict[str, Raw]) -> str | None:
     """The README's item on speed."""
     if not (leads := summary.leads(saved)):
         return None
-    build = f" with {saved['rates']['origin']['build']}" if "origin" in saved["rates"] else ""
-    item = f"- **Speed**: {leads} These are medians{build}. The [benchmarks](docs/reference/performance.md) also show where Stator loses."
+    item = f"- **Speed**: {leads} The [benchmarks](docs/reference/performance.md) also show where Stator loses."
     return textwrap.fill(item, docs.COLUMNS, subsequent_indent="  ", break_on_hyphens=False) + "\n"
 
 
@@ -97,7 +96,6 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
         docs.write("chart", f"![Requests per second beside other databases, and puts per second while a table grows]({CHART})", page)
     if "scale_out" in saved:
         page.with_name("scale_out.svg").write_text(scale_out.chart_of(saved["scale_out"]))
-    docs.write("leads", summary.leads(saved), page)
     docs.write("losses", summary.losses(saved), page)
     docs.write("origins", origin.text(saved.values()), page)
     if item := headline(saved):

@@ -1,4 +1,4 @@
-"""The opening of docs/reference/performance.md: where Stator leads and where it loses, computed from the saved results."""
+"""Where Stator leads (for the README) and where it loses (for docs/reference/performance.md), computed from the saved results."""
 
 import statistics
 from collections.abc import Iterator
@@ -7,25 +7,33 @@ from comparison import cluster, fill, peers, rates, tables, vector_report, work
 from comparison.results import Raw
 from comparison.statistic import ratio
 
+LOCAL = "dynamodb-local"
+COMPATIBLE = (LOCAL, "dynalite", "dynoxide")
+
 
 def leads(saved: dict[str, Raw]) -> str:
-    """Empty without the puts and gets of both sizes beside dynalite."""
+    """Empty without the puts and gets of 100 bytes beside DynamoDB Local."""
     found = rates.basic(rates.samples_of(saved["rates"])) if "rates" in saved else {}
     times = {
-        (point.work, point.size): f"{ratio(by_name[tables.OURS], by_name['dynalite']):.1f}"
+        point.work: {name: ratio(by_name[tables.OURS], by_name[name]) for name in COMPATIBLE if name in by_name}
         for point, by_name in found.items()
-        if {tables.OURS, "dynalite"} <= by_name.keys()
+        if point.size == 100 and {tables.OURS, LOCAL} <= by_name.keys()
     }
-    if not all((name, size) in times for name in ("put", "get") for size in (100, 1000)):
+    if not {"put", "get"} <= times.keys():
         return ""
+
+    def over_fastest(kind: str) -> str:
+        lead, name = min((lead, name) for name, lead in times[kind].items())
+        return f"{lead:.1f} ({peers.described(name).title})"
+
     text = (
-        f"A single process serves {times['put', 100]} times as many puts and {times['get', 100]} times as many consistent reads as "
-        f"dynalite 4 with 100-byte items ({times['put', 1000]} and {times['get', 1000]} times with 1 KB)."
+        f"With 100-byte items, one process serves {times['put'][LOCAL]:.1f} times the puts and {times['get'][LOCAL]:.1f} times the consistent "
+        f"reads of DynamoDB Local. Against the fastest compatible peers, the ratios are {over_fastest('put')} and {over_fastest('get')}."
     )
     if "cluster" in saved and (lead := cluster.lead_over_etcd(saved["cluster"])):
         many = cluster.lead_over_etcd(saved["cluster"], "partitions")
-        split = f" if the table has one partition, and {many:.1f} times as many if it has {cluster.MANY_PARTITIONS}" if many else ""
-        return f"Through its endpoint, a cluster of three nodes serves {lead:.1f} times as many 100-byte puts as three etcd nodes{split}. {text}"
+        split = f" on one partition, and {many:.1f} times on {cluster.MANY_PARTITIONS}" if many else ""
+        text += f" Three nodes serve {lead:.1f} times the puts of three etcd nodes{split}."
     return text
 
 

@@ -43,7 +43,8 @@ await() {{
 }}
 """
 # These pages set up the sample table and the variables themselves. All others begin with SAMPLE.
-OWN_SETUP = {"README.md": "build/release/stator cluster start\n", "docs/start/tutorial.md": ""}
+# The README continues after the quickstart has been stopped.
+OWN_SETUP = {"README.md": "build/release/stator cluster start\nbuild/release/stator cluster stop\n", "docs/start/tutorial.md": ""}
 SAMPLE = """
 stator cluster start --init examples/music
 export AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any AWS_REGION=us-east-1 AWS_DEFAULT_REGION=us-east-1

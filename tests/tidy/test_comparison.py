@@ -143,7 +143,12 @@ def root(tmp_path):
 
 
 def test_saved_results_fill_the_page_the_chart_and_the_headline(root):
-    publish.save("rates", saved_rates(), root / "bench/results")
+    saved = saved_rates()
+    saved["work"] += [
+        {"work": name, "size": 100, "connections": 32, "peer": peer, "rounds": rounds(rate, rate, rate)}
+        for name, peer, rate in [("put", "dynamodb-local", 625), ("get", "dynamodb-local", 1500), ("get", "dynoxide", 3000)]
+    ]
+    publish.save("rates", saved, root / "bench/results")
     for name, rate in [("etcd", 1111), ("stator", 2222), ("stator", 3333)]:
         publish.save("fill", saved_fill(name, rate), root / "bench/results")
     publish.redraw(root)
@@ -152,7 +157,8 @@ def test_saved_results_fill_the_page_the_chart_and_the_headline(root):
     assert "| 3,333 | 1,111 |" in page
     assert "| 7.00 | 7.00 |" in page
     assert len(ElementTree.parse(root / "docs/reference/performance.svg").findall("{*}polyline")) == 2
-    assert re.findall(r"\d\.\d", publish.HEADLINE.search(readme)[0]) == ["5.0", "9.0", "4.0", "8.0"]
+    headline = " ".join(publish.HEADLINE.search(readme)[0].split())
+    assert re.findall(r"\d\.\d(?: \(.*?\))?", headline) == ["8.0", "6.0", "5.0 (dynalite 4)", "3.0 (Dynoxide)"]
     assert publish.HEADLINE.sub("", readme) == publish.HEADLINE.sub("", (shared.ROOT / "README.md").read_text())
 
 
@@ -292,14 +298,14 @@ def test_the_loads_of_orders_are_published(part, root):
     assert "| Puts per second | 600 | 400 (1.50) |" in (root / "docs/reference/performance.md").read_text()
 
 
-def test_a_pattern_whose_cost_grows_with_its_history_misses_its_aim():
+def test_a_pattern_shows_its_lead_and_the_growth_of_its_cost():
     def run(cpu_seconds):
         figures = patterns.figures_of([patterns.Progress(steps / 100, steps, cpu_seconds(steps)) for steps in range(601)], 3, 2)
         return {"jobs": figures}
 
     ours = {"plain": run(lambda steps: steps), "global": run(lambda steps: steps**2)}
     runs = {"stator": ours, "slow": {"plain": {"jobs": {"rate": 10}}}, "fast": {"plain": {"jobs": {"rate": 80}}}}
-    assert patterns.row_of(runs, "jobs")[1:] == ["100", "10.0", "80.0", "**1.25**", "1.00", "**15.0**"]
+    assert patterns.row_of(runs, "jobs")[1:] == ["100", "10.0", "80.0", "1.25", "1.00", "15.0"]
 
 
 def test_saved_results_read_back():
