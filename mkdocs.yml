@@ -62,7 +62,6 @@ nav:
       - Testing: develop/testing.md
       - Shared test server: develop/shared_server.md
       - Tables at start-up: develop/init.md
-      - Continuous integration: develop/ci.md
       - Console: develop/console.md
       - Tables: develop/tables.md
       - Importing files: develop/import.md
@@ -82,7 +81,6 @@ nav:
       - Runbook: runbook.md
       - Backups: operate/backups.md
       - Exports and imports: operate/exports.md
-      - When a job waits or fails: operate/job_failures.md
       - Full and damaged disks: operate/disks.md
       - Recovery: operate/recovery.md
       - Upgrading: operate/upgrading.md
@@ -104,6 +102,7 @@ nav:
       - Backup reference: reference/backups.md
       - Global table reference: reference/global_tables.md
       - Faults and resets: reference/faults.md
+      - Additional upgrade steps: reference/upgrade_steps.md
       - Metrics: reference/metrics.md
       - Performance: reference/performance.md
   - Internals:
