@@ -29,6 +29,8 @@ PROVOKED_ELSEWHERE = {
     "timed out before its turn came": "tests/simulation/node/admission_simulation_test.cpp",
     "The partition's queue is full": "tests/unit/cluster/replica/replica_limits_test.cpp",
 }
+# Messages of other programs, with the file of ours that explains them.
+FOREIGN = {"Invalid URL": "deploy/npm/jest.js"}
 
 
 def quoted_messages():
@@ -40,8 +42,8 @@ def quoted_messages():
 
 def test_each_quoted_message_has_a_test():
     asserted = re.findall(r'(?:assert|lambda:) "([^"]+)" in ', (ROOT / "tests/manual/test_troubleshooting.py").read_text())
-    assert quoted_messages() - {*asserted, *PROVOKED_ELSEWHERE} == set()
-    assert [message for message, path in PROVOKED_ELSEWHERE.items() if message not in (ROOT / path).read_text()] == []
+    assert quoted_messages() - {*asserted, *PROVOKED_ELSEWHERE, *FOREIGN} == set()
+    assert [message for message, path in (PROVOKED_ELSEWHERE | FOREIGN).items() if message not in (ROOT / path).read_text()] == []
 
 
 def error_of(call, **parameters):
