@@ -125,9 +125,11 @@ bool ArchiveOwner::expects_data() const {
     found = stored && !(backup->foreign && backup->status == api::BackupRecord::Status::kDeleted);
     return !found;
   });
+  // A timeline can end before its first write, which would also have been the one to label a new archive.
+  const auto was_archived = [](const api::Timeline& timeline) { return timeline.latest != model::Stamp{}; };
   state->documents.list(model::DocumentKind::kRecovery, "", [&](const std::string&, const std::string& document) {
     const auto recovery = api::decode_recovery(document);
-    found = found || (recovery && (recovery->latest != model::Stamp{} || !recovery->earlier.empty()));
+    found = found || (recovery && (was_archived(recovery->current()) || std::ranges::any_of(recovery->earlier, was_archived)));
     return !found;
   });
   return found;

@@ -60,6 +60,15 @@ def test_an_absent_archive_is_waited_for(site):
     assert site.restored(second) == ["a"]
 
 
+def test_recovery_that_ended_before_anything_was_archived_leaves_the_archive_new(site):
+    shutil.rmtree(site.archive, ignore_errors=True)
+    site.archive.touch()  # a file in its place delays the first write
+    for on in (True, False, True):
+        site.recover(on)
+    site.archive.unlink()
+    assert site.restored(site.back_up()) == site.restored() == ["a"]
+
+
 def test_a_path_that_is_not_utf8_costs_no_history(site, tmp_path):
     site.recover()
     site.archived()
