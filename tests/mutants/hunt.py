@@ -12,13 +12,14 @@ import tomllib
 TOP = pathlib.Path(__file__).parents[2]
 BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutants_node", "jobs": "mutants_node",
             "regions": "mutants_node", "links": "mutants_node", "disks": "mutants_node", "bulk": "mutants_node",
-            "vectors": "mutants_node", "unit": "mutants_unit"}
+            "vectors": "mutants_node", "unit": "mutants_unit", "unit_raft": "mutants_unit_raft"}
 TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Converges",
          "bulk": "BulkSimulation.EachLineHappensOnce", "vectors": "VectorSimulation.AgreesWithAnExactModel",
          "links": "LinkSimulation.MakesProgress", "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
 # The simulators find these bugs rarely or never, so their unit tests have to. tests/run --mutants keeps trying the simulators.
 BLIND_SPOTS = {"leaving_replica_dropped_at_once", "locked_row_acknowledged", "member_leaves_undrained", "window_ignores_locks",
-               "confirmation_outlives_the_leadership", "body_waits_for_ever", "right_half_continues_lanes"}
+               "confirmation_outlives_the_leadership", "body_waits_for_ever", "right_half_continues_lanes",
+               "voucher_of_any_term", "voucher_of_a_learner", "voucher_without_majority"}
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 
 

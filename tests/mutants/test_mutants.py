@@ -52,7 +52,8 @@ def test_a_missing_or_stale_seed_is_replaced():
 def test_is_found(name):
     mutant, recorded = MUTANTS[name], FOUND.get(name)
     if name in BLIND_SPOTS:
-        mutant, recorded = mutant | {"simulation": "unit", "test": mutant["unit_test"] + "*"}, None
+        program = "unit_raft" if mutant["simulation"] == "raft" else "unit"
+        mutant, recorded = mutant | {"simulation": program, "test": mutant["unit_test"] + "*"}, None
     # The recorded seed was the first to find the bug, so it roughly shows how rare the bug is. Runs of whole nodes cost the most.
     runs = (10 * recorded.seed if recorded else 0) + (200 if BINARIES[mutant["simulation"]] == "mutants_node" else 10_000)
     found = find(mutant, recorded, runs=runs)
