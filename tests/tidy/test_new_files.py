@@ -54,7 +54,7 @@ def clang_tidy(paths, whole, *options):
         "-include", f"{ROOT}/schemas/kj_clang.h", f"-I{ROOT}", *compiler_options())
 
 
-@pytest.mark.timeout(3600)  # three minutes on a quiet machine, but tests/run gives it only what other tests leave
+@pytest.mark.timeout(0)  # It needs minutes of CPU time, and tests/run gives it only what other tests leave
 def test_clang_tidy_has_nothing_to_say(linted, tmp_path):
     clang_tidy(linted(new(code(*LAYERS, suffixes=(".h",))) + new(code(*LAYERS, suffixes=(".cpp",)))), tmp_path / "new_files.cpp")
 
