@@ -3,6 +3,7 @@
 #undef _FORTIFY_SOURCE  // it would define pread
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -57,11 +58,26 @@ bool is_table_file(int file) {
   return readlink(link.data(), path.data(), path.size() - 1) > 0 && std::string_view(path.data()).ends_with(".ldb");
 }
 
+// Looking up the name at every read would take a tenth of a benchmark's CPU time. A new file can get the descriptor and the inode
+// of a deleted one, so the time of its last change identifies it too.
+bool is_known_table_file(int file) {
+  static std::array<std::atomic<uint64_t>, 4096> identities{};
+  struct stat status{};
+  if (fstat(file, &status) != 0) return false;
+  const uint64_t identity = (status.st_ino << 32U) ^ static_cast<uint64_t>(status.st_ctim.tv_nsec);
+  std::atomic<uint64_t>& known = identities[static_cast<size_t>(file) % identities.size()];
+  if (known == identity) return true;
+  if (!is_table_file(file)) return false;
+  known = identity;
+  return true;
+}
+
 bool needs_disk(int file, size_t size, off_t offset) {
   if (shared().delay_micros == 0) return false;
-  const bool is_sequential = offset != 0 && offset == last_end(file);
+  // Without RWF_NOWAIT, the server predicts a read from the last one, so a chance hit of the read-ahead would mislead it.
+  const bool is_sequential = shared().lacks_nowait == 0 && offset != 0 && offset == last_end(file);
   if (is_sequential && offset / kReadAheadBytes == (offset + static_cast<off_t>(size)) / kReadAheadBytes) return false;
-  return is_table_file(file);
+  return is_known_table_file(file);
 }
 
 ssize_t read_now(int file, void* buffer, size_t size, off_t offset) {
