@@ -93,7 +93,7 @@ def test_a_leaving_node_fails_readiness_and_ends_its_connections_itself(own_clus
         paths = "/readyz", "/readyz?verbose", "/routable", "/livez"
         return [[get(node[port], path).status for path in paths] for port in ("port", "admin_port")]
 
-    # A node that has handed over a leadership is not ready until it hears from the new leader.
+    # A node that has handed over a leadership is not ready until it knows the new leader.
     wait_until(lambda: probes() == expected, lambda: f"the probes give {expected}, not {probes()}")
     wait_until(lambda: get(node["port"], "/ping").status == 200, "the node is healthy")
 

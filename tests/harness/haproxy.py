@@ -34,6 +34,11 @@ class Balancer:
         wait_until(lambda: all(self.states()[number] == state for number in numbers), f"HAProxy shows {numbers} as {state}")
 
 
+def is_listening(path: pathlib.Path) -> bool:
+    with socket.socket(socket.AF_UNIX) as connection:
+        return connection.connect_ex(str(path)) == 0
+
+
 @contextlib.contextmanager
 def balancer(places: Sequence[Place]) -> Iterator[Balancer]:
     assert HAPROXY, "haproxy is not installed (deploy/install test)"
@@ -46,7 +51,7 @@ def balancer(places: Sequence[Place]) -> Iterator[Balancer]:
         file.write_text(text + "".join(servers))
         with subprocess.Popen([HAPROXY, "-f", file], pass_fds=[listener.fileno()], env={}, stderr=subprocess.DEVNULL) as process:
             try:
-                wait_until(admin_socket.exists, "HAProxy runs")
+                wait_until(lambda: is_listening(admin_socket), "HAProxy runs")
                 yield Balancer(listener.getsockname()[1], admin_socket)
             finally:
                 process.kill()
