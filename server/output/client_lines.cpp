@@ -35,7 +35,7 @@ std::string client_lines(const std::string& endpoint, bool auth, const std::stri
       "{1}{2}"
       "  aws --endpoint-url {0} dynamodb list-tables\n"
       "  boto3.client(\"dynamodb\", endpoint_url=\"{0}\")\n\n"
-      "  From AWS CLI 2.13 and boto3 1.28 on, variables replace the endpoint in commands and code:\n"
+      "  From AWS CLI 2.13 and boto3 1.28 on, you can omit the endpoint if you set:\n"
       "  export AWS_ENDPOINT_URL_DYNAMODB={0} AWS_ENDPOINT_URL_DYNAMODB_STREAMS={0}\n",
       endpoint, credential_lines(auth, region), ca_bundle_line(tls_cert));
 }
