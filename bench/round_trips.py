@@ -11,6 +11,7 @@ not earlier ones have ended.
 import argparse
 import asyncio
 import base64
+import concurrent.futures
 import contextlib
 import importlib
 import pathlib
@@ -35,6 +36,7 @@ TABLE = "items"
 BUSY_RATE = 400
 LOAD_SECONDS = 3
 NEAR_MS = 1
+LOADING_THREADS = 16
 draw = random.Random(1)
 Request = Callable[[], bytes]
 
@@ -48,14 +50,14 @@ def request_of(operation: str, key_field: str = "", **fields: bool) -> Request:
 
 
 @contextlib.contextmanager
-def cluster(binary: pathlib.Path, round_trip_ms: float, partitions: int = 1) -> Iterator[Any]:
+def cluster(binary: pathlib.Path, round_trip_ms: float, partitions: int = 1, items: int = 100) -> Iterator[Any]:
     with shared.scratch_folder() as folder, distant_zones.distant_zones(round_trip_ms):
         places = distant_zones.places(folder, ["--memory", "1GB", "--split-size", "0", "--split-load", "0"])
         nodes = harness_nodes.Nodes(places, binary=binary, partitions_per_table=partitions)
         try:
             nodes.start()
             tables.create(nodes.client(), name=TABLE)
-            tables.put_many(nodes.client(), TABLE, (random_key() for _ in range(100)))
+            tables.put_many(nodes.client(), TABLE, (random_key() for _ in range(items)))
             nodes.wait_until_whole()
             yield nodes
         finally:
@@ -110,33 +112,29 @@ def count_round_trips(binary: pathlib.Path, round_trip_ms: float) -> dict[str, f
     return figures
 
 
-def folder_bytes(folder: pathlib.Path) -> int:
-    try:
-        return sum(path.stat().st_size for path in folder.rglob("*"))
-    except FileNotFoundError:  # the node has just deleted a file
-        return 0
-
-
 def rebuild_seconds(binary: pathlib.Path, round_trip_ms: float, megabytes: int) -> float:
-    with cluster(binary, round_trip_ms) as nodes:
+    # An SDK's writes have request IDs, which keep the log from being cut for minutes. The node would then get no snapshot.
+    with cluster(binary, round_trip_ms, items=0) as nodes:
         leader = drill.settled_leader(nodes, TABLE)
 
         def put() -> bool:
             item = random_key() | {"value": {"B": base64.b64encode(draw.randbytes(100_000)).decode()}}
             return bool(raw_http.call(nodes.places[leader - 1].port, "PutItem", {"TableName": TABLE, "Item": item}).status == 200)
 
-        for _ in range(10 * megabytes):
-            waiting.wait_until(put, "an item is written")
+        with concurrent.futures.ThreadPoolExecutor(LOADING_THREADS) as pool:
+            list(pool.map(lambda _: waiting.wait_until(put, "an item is written"), range(10 * megabytes)))
         nodes.wait_until_whole()
         lost = leader % 3 + 1
         nodes.kill(lost)
         shutil.rmtree(nodes.places[lost - 1].folder)
         began = time.monotonic()
         nodes.restart(lost)
-        waiting.wait_until(lambda: folder_bytes(nodes.places[lost - 1].folder) >= megabytes * 1e6, "the data arrives", 1800, interval=0.1)
-        nodes.wait_until_whole(1800)
-        source = "a snapshot" if "installing a snapshot" in nodes.log_path(lost).read_text() else "the log"
-        print(f"  At {round_trip_ms} ms, the node was rebuilt from {source}", flush=True)
+        waiting.wait_until(
+            lambda: "installing a snapshot" in nodes.log_path(lost).read_text(),
+            "a snapshot arrives; if the node was rebuilt from the log instead, raise --megabytes",
+            60 + megabytes / 4,
+        )
+        nodes.wait_until_whole()
         return time.monotonic() - began
 
 
