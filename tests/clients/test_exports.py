@@ -204,9 +204,11 @@ def test_what_changed_between_two_moments(own_server, tmp_path):
         "deleted": (item("deleted", "old"), None),
     }
     assert all(begin <= int(line["Metadata"]["WriteTimestampMicros"]["N"]) / 1e6 < begin + 950 for line in records.values())
-    for case in in_pairs(form=["DYNAMODB_JSON", "ION"], view=["NEW_IMAGE", "NEW_AND_OLD_IMAGES"], prefix=["", "a", "a/b"]):
+    views = ["NEW_IMAGE", "NEW_AND_OLD_IMAGES"]
+    for case in in_pairs(form=["DYNAMODB_JSON", "ION"], view=views, prefix=["", "a", "a/b"], only_keys=[False, True]):
         options = {"ExportFormat": case["form"], "IncrementalExportSpecification": window | {"ExportViewType": case["view"]}}
         options |= {"S3Prefix": case["prefix"]} if case["prefix"] else {}
+        options |= {"FilterSpecification": {"ProjectionExpression": "pk"}} if case["only_keys"] else {}
         files = data_files(bucket, export(client, table, ExportType="INCREMENTAL_EXPORT", **options))
         assert all(file.is_relative_to(bucket / case["prefix"] / "AWSDynamoDB") for file in files), label(case)
         records = [line for file in files for line in gzip.decompress(file.read_bytes()).decode().splitlines()]
@@ -214,6 +216,9 @@ def test_what_changed_between_two_moments(own_server, tmp_path):
         old = {"OldImage"} if case["view"] == "NEW_AND_OLD_IMAGES" else set()
         found = {re.search("changed|deleted|new", line)[0]: set(re.findall(r"\w+Image", line)) for line in records}
         assert found == {"changed": {"NewImage"} | old, "new": {"NewImage"}, "deleted": old}, label(case)
+        changed = next(line for line in records if "changed" in line)
+        values = set() if case["only_keys"] else {"new", "old"} if old else {"new"}
+        assert set(re.findall(r'"(old|new)"', changed)) == values, label(case)
 
 
 def test_failures_refusals_and_lists(server):

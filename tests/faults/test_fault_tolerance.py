@@ -119,6 +119,8 @@ def test_a_node_where_a_copy_ran_out_of_room_is_not_chosen_forever(small_disks, 
     nodes.resume(4)
     for _ in during(15, 0.3):
         assert replicas() == [1, 2, 5]
+    logs = nodes.log_path(1).read_text() + nodes.log_path(2).read_text()
+    assert len(set(re.findall(r"partition 1: sending a snapshot to replica (\d+)", logs))) == 2  # to node 4, and then to node 5
 
     # This shows that nothing but the lack of room kept the replica away.
     disk.empty()
