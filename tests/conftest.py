@@ -10,6 +10,7 @@ from harness import tables, tiers
 from harness.cluster import Cluster
 from harness.forwarding_node import ForwardingNode
 from harness.owned import ended_after
+from harness.seeds import chosen_seed
 from harness.server import Server, ServerDied
 
 # Tests that bound a server's memory count on the buffers that this gives.
@@ -46,7 +47,7 @@ def progress(request):
 @pytest.fixture
 def fault_seed(long_run, progress):
     """Only long runs draw a new seed, so that CI injects the same faults each time."""
-    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32) if long_run else 1))
+    seed = chosen_seed(random.SystemRandom().randrange(2**32) if long_run else 1)
     progress(f"STATOR_SEED={seed} repeats the faults of this run")
     return seed
 

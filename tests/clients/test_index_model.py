@@ -4,13 +4,13 @@ All values have the same length, and most writes change one attribute, so an ent
 """
 
 import itertools
-import os
 import random
 
 from harness import tables
+from harness.seeds import chosen_seed
 from harness.waiting import wait_until
 
-SEED = int(os.environ.get("STATOR_SEED", "1"))
+SEED = chosen_seed()
 ATTRIBUTES = ["rank", "team", "included", "other"]
 KEYS = {"Local": ["pk", "rank"], "Global": ["team", "rank"]}
 PROJECTED = {"ALL": ATTRIBUTES, "INCLUDE": ["included"], "KEYS_ONLY": []}

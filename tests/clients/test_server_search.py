@@ -3,7 +3,6 @@
 import contextlib
 import fcntl
 import json
-import os
 import random
 import re
 import shutil
@@ -18,6 +17,7 @@ from harness.decoys import CLEAN, DANGLING, LOCKED, LOOP, make_entry, recorder
 from harness.init_project import stack
 from harness.owned import ended_after
 from harness.ports import FIRST_PORTS
+from harness.seeds import chosen_seed
 from harness.server import BINARY, Server
 from harness.waiting import wait_until
 
@@ -151,7 +151,7 @@ def test_no_state_of_the_folder_leads_a_command_to_another_server(own_network, o
     cluster.stop()
     states = FOLDER_STATES | {"stopped cluster": {"cluster.json": json.dumps(cluster.state())}}
     commands = [command for command, _ in commands_that_call_a_server()]
-    seed = os.environ.get("STATOR_SEED", "1")
+    seed = str(chosen_seed())
     choose = random.Random(seed).choice
     cases = [(state, command) for state in states for command in commands]
     if not long_run:

@@ -16,10 +16,11 @@ from harness.damage_outcomes import EQUAL, in_a_cluster, in_a_single_process
 from harness.file_damage import Case, all_cases, fingerprint
 from harness.owned import ended_after
 from harness.request_timeout import short_request_timeout  # noqa: F401
+from harness.seeds import chosen_seed
 from harness.site_data import fill
 from harness.sites import ClusterSite, SingleSite
 
-SEED = int(os.environ.get("STATOR_SEED", "1"))
+SEED = chosen_seed()
 ENDINGS = ["stop", "kill"]
 SINGLE_SAMPLE, CLUSTER_SAMPLE = 7, 2  # cases for each ending
 

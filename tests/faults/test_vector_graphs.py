@@ -9,6 +9,7 @@ import urllib.request
 import pytest
 from harness import raw_http, tables
 from harness.cluster import partitions
+from harness.seeds import chosen_seed
 from harness.vector_tables import point, vector, vector_index
 from harness.waiting import DEADLINE_S, wait_until
 
@@ -18,7 +19,7 @@ GRAPHS = ["--vector-graph-min", "100"]
 
 class Points:
     def __init__(self, client, port):
-        self.random = random.Random(os.environ.get("STATOR_SEED", "1"))
+        self.random = random.Random(str(chosen_seed()))
         self.table = "points"
         tables.create(client, name=self.table, VectorIndexes=[vector_index(dimensions=DIMENSIONS)])
         self.model = {}

@@ -19,6 +19,7 @@ import pytest
 
 from harness import raw_http, round_trip, server
 from harness.cluster import Cluster, process_runs
+from harness.seeds import chosen_seed
 
 ONE_TEST_IN = 30
 SAMPLED_TABLES_MAX = 2  # of one test
@@ -108,7 +109,7 @@ def check_table(source, name):
 
 
 def is_sampled(test):
-    digest = hashlib.sha256(f"{os.environ.get('STATOR_SEED', '1')}/{test}".encode()).digest()
+    digest = hashlib.sha256(f"{chosen_seed()}/{test}".encode()).digest()
     return int.from_bytes(digest[:4]) % ONE_TEST_IN == 0
 
 

@@ -5,15 +5,15 @@ Two nodes of three have to forward a request, so a field that a codec loses show
 
 import collections
 import contextlib
-import os
 
 from harness import tables
+from harness.seeds import chosen_seed
 
 from . import compare, values, wire
 from .calls import Generator
 from .choices import Choices
 
-SEED = int(os.environ.get("STATOR_SEED", "1"))
+SEED = chosen_seed()
 INDEXES = [values.Index(kind, {"pk": "S", "n": "N"}, kind, local=True) for kind in ("ALL", "KEYS_ONLY", "INCLUDE")]
 SCHEMA = values.Schema("S", "N", INDEXES)
 ITEMS = [

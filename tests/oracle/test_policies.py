@@ -10,6 +10,7 @@ import random
 import subprocess
 
 import pytest
+from harness.seeds import chosen_seed
 from harness.server import BINARY
 
 from oracle import policies
@@ -28,7 +29,7 @@ def decisions(cases):
 @pytest.mark.skipif(not DECISIONS.exists(), reason=f"{DECISIONS} is missing: build the target policy_decisions")
 @pytest.mark.timeout(0)  # a million cases take ten minutes
 def test_random_policies():
-    seed = int(os.environ.get("STATOR_SEED", "23"))
+    seed = chosen_seed(23)
     count = int(os.environ.get("STATOR_POLICY_CASES", "3000"))
     choices = random.Random(seed)
     seen = collections.Counter()

@@ -4,10 +4,10 @@ All that is found is told at the end, each difference by its shortest call: to s
 """
 
 import json
-import os
 import pathlib
 
 import pytest
+from harness.seeds import chosen_seed
 from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
@@ -53,7 +53,7 @@ def test_both_answer_alike(server, local, features, progress):
     pair, features = Pair(server.port, local.port), frozenset(features)
     met, two_mistakes, unknown = set(), set(), {}
 
-    @seed(int(os.environ.get("STATOR_SEED", "1")))
+    @seed(chosen_seed())
     class Calls(RuleBasedStateMachine):
         ended = True
         table = None

@@ -7,18 +7,18 @@ sample, and with --long everything.
 import functools
 import hashlib
 import json
-import os
 import pathlib
 import re
 import shlex
 import subprocess
 
 import pytest
+from harness.seeds import chosen_seed
 from harness.server import BINARY
 from source_tree import LAYERS, ROOT, changed, folder_of, header_options
 
 BUILD = BINARY.parent
-SEED = os.environ.get("STATOR_SEED", "1")
+SEED = str(chosen_seed())
 
 
 @functools.cache
