@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "cluster/log/log_entry.h"
+#include "storage/items/snapshot_stream.h"
 #include "tests/unit/storage/fixtures.h"
 
 namespace stator::storage {
@@ -96,6 +97,48 @@ TEST_F(ChangeLogTest, KnowsItsLastDeletedRecordAmongEntriesWithoutRecords) {
   }
   append_and_trim(101, nullptr);
   EXPECT_EQ(log_->complete_from(kLog), (model::StreamPlace{151, 0})) << "entries that were not looked at may have had records";
+}
+
+TEST_F(ChangeLogTest, ItsExtentAndTheRestOfTheStateSurviveARestartAndASnapshot) {
+  const auto open_store = [this](const std::string& path) {
+    (void)files_.CreateDir(path);
+    return std::move(*ItemStore::open(std::move(*StripedEngine::open(files_, path, items_engine_options(), {}))));
+  };
+  const ChangeLog::EndOfRecords three_records = [](std::string_view entry) {
+    return std::optional(model::StreamPlace{cluster::place_of(entry).index, 3});
+  };
+  append(1, 50);
+  ASSERT_OK(log_->trim([&](ChangesId) { return ChangeLog::Horizon{{UINT64_MAX}, {UINT64_MAX}, three_records}; }));
+  append(51, 60);
+  ASSERT_OK(log_->sync());
+
+  auto sender = open_store("/sender");
+  PartitionState state = state_of(address(kLog.partition.value, 70), *sender->allocate_space(), 60);
+  state.configuration_epoch = 2;
+  state.highest_deletion_stamp = model::Stamp{4};
+  state.shards = {{5, 6, 7, 8, model::Stamp{9}, "label"}};
+  state.trim_index = 10;
+  state.lineage = {PartitionId(11), 12};
+  state.changes = kLog.number;
+  state.changes_extent = log_->extent(kLog);
+  state.last_change = 60;
+  state.without_locks = true;
+  state.request_ids = "ids";
+  state.extension = "extension";
+  ASSERT_OK(sender->apply(std::vector<ApplyBatch>{{state, {}, {}, {}}}));
+  ASSERT_OK(sender->sync());
+  sender.reset();
+  sender = open_store("/sender");
+
+  const auto receiver = open_store("/receiver");
+  const auto reader = std::move(*SnapshotReader::open(*sender, kLog.partition, kSnapshotPieceBytes, log_.get()));
+  const auto writer = std::move(*SnapshotWriter::begin(*receiver, kLog.partition, log_.get()));
+  EXPECT_EQ(reader->state(), state);
+  ASSERT_OK(writer->write(0, *reader->read(0)->bytes));
+  state.space = writer->state().space;
+  state.changes = writer->state().changes;
+  EXPECT_EQ(writer->state(), state);
+  EXPECT_EQ(log_->complete_from(changes_of(state)), (model::StreamPlace{50, 3}));
 }
 
 TEST(ChangeLogDescriptors, SyncedLogsHoldNoneAndContinueTheirFiles) {
