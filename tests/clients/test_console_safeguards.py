@@ -68,8 +68,13 @@ def test_emptying_sends_no_batch_after_cancel(console, server, client):
         if route.request.method != "POST":
             return route.continue_()
         seen.append(route.request.headers.get("x-amz-target", "").split(".")[-1])
-        if seen[-2:] == ["Scan", "DescribeTable"]:
-            dialog(console).evaluate("(one) => new Promise((closed) => (one.addEventListener('close', closed), one.close()))")
+        # The page describes the table too, at any time. All such requests wait for the same cancellation.
+        if "Scan" in seen and seen[-1] == "DescribeTable":
+            console.page.evaluate("""() => window.cancellation ??= new Promise((resolve) => {
+                const open = document.querySelector("dialog[open]");
+                open.addEventListener("close", () => resolve());
+                open.close();
+            })""")
         return route.continue_()
 
     show(console, server, f"tables/{table}")

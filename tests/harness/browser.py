@@ -31,6 +31,8 @@ def console_tab(browser, **options):
     """A Console that must have had no error by the time it is closed."""
     tab = Console(browser, **options)
     yield tab
+    # The page keeps polling. A handler that the close interrupts would raise its error in the next test.
+    tab.page.unroute_all(behavior="ignoreErrors")
     tab.page.close()
     assert tab.errors == [], tab.errors
 
