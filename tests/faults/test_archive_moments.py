@@ -232,7 +232,10 @@ class SiteWithLargeItems(SiteInBucket):
 
 
 @pytest.fixture
-def in_bucket(own_server, object_store, tmp_path):
+def in_bucket(request, monkeypatch, own_server, object_store, tmp_path):
+    """The fixture's parameter, if there is one, is the server's memory."""
+    if memory := getattr(request, "param", None):
+        monkeypatch.setenv("STATOR_MEMORY", memory)
     one = SiteWithLargeItems(own_server, object_store, tmp_path)
     yield one
     one.store.close()
@@ -432,6 +435,7 @@ def test_the_first_items_are_read_although_writes_outpace_the_store(in_bucket):
     assert stored[:3] == ["items"] * 3
 
 
+@pytest.mark.parametrize("in_bucket", ["2GB"], indirect=True)  # with 1GB, a node visits only six tables at once
 def test_tables_whose_items_are_being_read_take_turns_with_the_others(in_bucket):
     """Eight tables occupy all threads with their first objects, and their second ones are never stored."""
     reading, first, second = set(), threading.Event(), threading.Event()
