@@ -56,6 +56,9 @@ class Load:
             requests = [{"PutRequest": {"Item": item}} for item in anchors[first : first + 25]]
             assert client.batch_write_item(RequestItems={table: requests})["UnprocessedItems"] == {}
         self.anchors = {item["pk"]["S"]: item for item in anchors}
+        # Segments are scanned with default reads, which a follower may serve before it has applied the last anchors.
+        for node in map(cluster.client, cluster.numbers):
+            wait_until(lambda node=node: node.scan(TableName=table, Select="COUNT")["Count"] == ANCHORS, "each node shows the anchors")
         self._threads = [
             threading.Thread(target=self._write, args=(number, random.Random(seed + number)), daemon=True)
             for number in range(WRITERS)
