@@ -13,6 +13,7 @@ from harness.browser import NETWORK_NAME, console_tab
 from harness.owned import ended_after
 from harness.regions import EAST, WEST, Region, pair
 from harness.server import BINARY
+from harness.waiting import wait_until
 from playwright.sync_api import expect
 
 STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}}
@@ -156,9 +157,14 @@ def test_a_killed_leader_is_seen_to_be_replaced(console, own_cluster):
     expect(row).to_contain_text(f"Node {leader}")
     expect(row).to_contain_text("0 entries")  # the leader was asked
     expect(console.card("Recent events")).to_contain_text("started recording")
-    for n in range(20):
-        client.put_item(TableName=table, Item={"pk": {"S": str(n)}})
-    expect(console.page.get_by_role("article", name=f"Node {other}")).to_contain_text(re.compile(r"Requests[1-9][\d.]*/s"))
+
+    def shows_requests():
+        # The rate covers only six seconds, so a page that polls slowly can miss a single burst.
+        for n in range(20):
+            client.put_item(TableName=table, Item={"pk": {"S": str(n)}})
+        return re.search(r"Requests[1-9][\d.]*/s", console.page.get_by_role("article", name=f"Node {other}").text_content())
+
+    wait_until(shows_requests, "the node's requests are shown", interval=2)
 
     cluster.kill(leader)
     expect(console.page.get_by_role("list", name="Problems")).to_contain_text(f"Node {leader} is unreachable")

@@ -10,6 +10,7 @@ import types
 
 import pytest
 from harness import decoys, networks, raw_http, tables
+from harness.haproxy import is_listening
 from harness.nodes import Nodes, Place
 from harness.owned import ended_after
 from harness.server import ROOT, dynamodb_client
@@ -57,7 +58,7 @@ def test_all_three_survivors_of_five_stay(request, tmp_path):
         file.write_text(configuration(nodes, listener, admin_socket))
         with subprocess.Popen([HAPROXY, "-f", file], pass_fds=[listener.fileno()], env={}) as haproxy:
             try:
-                wait_until(admin_socket.exists, "HAProxy runs")
+                wait_until(lambda: is_listening(admin_socket), "HAProxy runs")
                 wanted = {str(number): "DOWN" if number in dead else "UP" for number in nodes.numbers}
                 wait_until(lambda: states() == wanted, "HAProxy has checked all nodes")
                 assert "Resolvers section system" not in ask(admin_socket, "show resolvers")

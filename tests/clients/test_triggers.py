@@ -128,7 +128,8 @@ def test_a_hook_that_hangs_holds_up_nobody_else(stator, streamed, create, hook):
         put(stator, streamed, *(f"k{number}" for number in range(1, 50)))
         wait_until(lambda: len(hook.names()) == 50, "the other trigger has all")
         wait_until(lambda: status(stator, "hangs")["behind"] == 50, "what hangs is behind")
-        assert status(stator, "works")["behind"] == 0 and status(stator, "works")["kind"] == "trigger"
+        wait_until(lambda: status(stator, "works")["behind"] == 0, "the other trigger has saved its position")
+        assert status(stator, "works")["kind"] == "trigger"
         lag = f'stator_stream_group_lag_records{{group="hangs",kind="trigger",table="{streamed}"}}'
         wait_until(lambda: metrics(stator).get(lag) == 50, "the metrics say so, too")
         assert metrics(stator)["stator_stream_records_written_total"] >= 50
