@@ -204,8 +204,16 @@ async function refreshFaults() {
   }
 }
 
+/** Refreshes overlap, and a late refusal must not erase a token that has been typed since. @param {string} refusedToken */
+function lock(refusedToken) {
+  if (connection === "locked" || refusedToken !== session.token) return;
+  connection = "locked";
+  askForToken();
+}
+
 async function refresh() {
   if (connection === "locked") return;
+  const { token } = session;
   try {
     if (connection !== "open") {
       await connect(); // after a restart, the server's settings may be others
@@ -214,8 +222,7 @@ async function refresh() {
     await Promise.all([refreshCluster(), refreshInstance(), faults && refreshFaults()]);
   } catch (error) {
     if (isError(error, "TokenRequired")) {
-      connection = "locked";
-      askForToken();
+      lock(token);
     } else if (connection === "new") {
       patch(root, failure(error));
     } else {
