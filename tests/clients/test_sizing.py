@@ -1,10 +1,11 @@
 """--cores and --memory: what a server makes of them, and how the launcher divides them."""
 
 import os
-import pathlib
 import re
 
+from harness.files import thread_files
 from harness.server import Server
+from harness.waiting import wait_until
 
 
 def logged_plan(log_path):
@@ -15,9 +16,13 @@ def logged_plan(log_path):
 def test_threads_and_buffers_follow_the_settings(own_server, tmp_path):
     server = own_server(data_dir=tmp_path, args=["--cores", "6", "--memory", "2 GB"])
     assert logged_plan(server.log_path)["write_buffer_mib"] == "219"
-    names = [path.read_text().strip() for path in pathlib.Path(f"/proc/{server.pid}/task").glob("*/comm")]
-    assert sorted(name for name in names if name.startswith("http-")) == ["http-0", "http-1", "http-2"]
-    assert names.count("reader") == 3
+
+    def threads():
+        return sorted(name.strip() for name in thread_files(server.pid, "comm") if name.startswith("http-") or name == "reader\n")
+
+    # A thread names itself when it first runs, which may be after the server's first response.
+    expected = ["http-0", "http-1", "http-2", "reader", "reader", "reader"]
+    wait_until(lambda: threads() == expected, lambda: f"the threads are {expected}, not {threads()}")
 
 
 def test_the_default_follows_the_affinity():

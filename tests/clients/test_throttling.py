@@ -7,6 +7,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from harness import tables
+from harness.cluster import partitions
 from harness.server import Server
 from harness.tables import refusal
 from harness.waiting import wait_until
@@ -290,6 +291,7 @@ def test_the_nodes_of_a_cluster_share_a_table(own_cluster):
     cluster = own_cluster(args=["--throttling", "on", "--partitions-per-table", "3"])
     clients = [cluster.client(node) for node in (1, 2, 3)]
     table = make_table(clients[0], read=1, write=1)
+    cluster.wait_for(lambda status: {one["leader"] for one in partitions(status, table)} == {1, 2, 3}, "each node leads a part")
     # Three parts of 100 units and what the seconds bring: no more than the whole burst comes through, whoever is asked.
     done, begun = 0, time.monotonic()
     for n in range(60):

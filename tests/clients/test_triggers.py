@@ -219,13 +219,14 @@ def test_records_that_are_trimmed_unread_are_reported():
     try:
         with tables.temporary(server.client(), StreamSpecification=BOTH) as table:
             assert run(server, "trigger", "create", table, "--webhook", hook.url).returncode == 0
+            wait_until(lambda: status(server, table)["members"] == 1, "the trigger runs")  # its start may outlast the retention
             put(server, table, "held")
             wait_until(lambda: hook.events, "the trigger is stuck")
             put(server, table, "lost")
             wait_until(lambda: status(server, table)["behind"] == 0, "the records are trimmed")
             healthy.set()
             wait_until(lambda: status(server, table)["gaps"] > 0, "the gap is counted")
-            assert "trimmed before the group had read them" in server.log_tail()
+            wait_until(lambda: "trimmed before the group had read them" in server.log_tail(), "the gap is logged")
     finally:
         hook.close()
         assert server.stop() == 0

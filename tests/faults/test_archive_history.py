@@ -129,6 +129,7 @@ def test_a_data_folder_that_is_put_back_leaves_the_other_history_alone(site, tmp
     site.put("new")
     assert site.restored() == ["a", "new"]
     assert site.restored(before) == ["a"]
+    wait_until(lambda: later in site.backups(), "the other history's backup is listed")
     assert site.restored(later) == ["a", "undone"]
     assert "`stator restore --at`" in tables.refusal(site.begin_restore, undone)[1]
 
@@ -319,7 +320,8 @@ def test_an_encrypted_data_folder_has_an_encrypted_archive(own_server, tmp_path)
     site.put("private")
     site.recover()
     assert site.restored(site.back_up()) == site.restored() == ["private"]
-    stored = [content(path) for path in site.objects("tables/") + site.objects("backups/") if path.suffix != ".new"]
+    found = {path: content(path) for path in site.objects("tables/") + site.objects("backups/") if path.suffix != ".new"}
+    stored = [one for path, one in found.items() if one or path.exists()]  # each visit deletes the previous copy of the progress
     assert stored and all(one.startswith(b"stator-sealed\n") for one in stored)
     assert "--master-key" in stator("backup", "verify", site.archive, code=1).stderr
     locked = stator("restore", "--from", site.archive, "--table", TABLE, code=1).stderr
