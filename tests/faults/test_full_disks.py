@@ -180,8 +180,9 @@ def test_a_paused_node_is_freed_of_a_deleted_table_or_rebuilt(site):
     site.space("discard", "large", "--deleted", "--before", "now")
     wait_until(lambda: site.stored_bytes(3, "items*/*.ldb") + site.stored_bytes(3, "changes/*") < 4 * MIB, "the table is gone")
 
-    # This file stands for the many items that the node would only delete after catching up.
     site.disks[3].empty()
+    wait_until(lambda: not site.nodes.metric(3, "stator_disk_full"), "the third disk has room again")
+    # This file stands for the many items that the node would only delete after catching up.
     with open(site.nodes.places[2].folder / "outdated", "wb") as file:
         os.posix_fallocate(file.fileno(), 0, 200 * MIB)
     pause_third_node("other")

@@ -157,7 +157,10 @@ def test_a_node_on_an_old_copy_of_its_folder_is_rebuilt(own_nodes, tmp_path):
     nodes.terminate(3)
     snapshot = shutil.copytree(nodes.places[2].folder, tmp_path / "snapshot")
     nodes.restart(3)
-    nodes.client().put_item(TableName=table, Item=ITEM)
+    client = nodes.client()
+    nodes.pause(2)  # The copy is recognized as old only if node 3 has acknowledged a write since.
+    client.put_item(TableName=table, Item=ITEM)
+    nodes.resume(2)
     nodes.wait_until_whole()
     nodes.terminate(3)
     nodes.places[2].folder = snapshot

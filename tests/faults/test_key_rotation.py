@@ -1,5 +1,6 @@
 """A data key is deleted only when no file names it, even if a file is written to while it is encrypted again."""
 
+import contextlib
 import os
 import pathlib
 
@@ -11,7 +12,11 @@ BODY_BYTES = 150_000
 
 def is_open(server, folder):
     """Whether the process has a file of that folder open."""
-    return any(pathlib.Path(os.path.realpath(link)).parent == folder for link in pathlib.Path(f"/proc/{server.pid}/fd").iterdir())
+    for link in pathlib.Path(f"/proc/{server.pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):  # The server may be closing the connection of the last write.
+            if link.readlink().parent == folder:
+                return True
+    return False
 
 
 def test_a_stream_that_is_written_to_during_rotations_keeps_its_records(own_server, tmp_path, long_run):

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from harness import tables
-from harness.history import ADD, GET, History
+from harness.history import ADD, GET, PUT, History
 from harness.linearizability import BUILD_DEADLINE_S, GO, LINEARIZABLE, SOURCES, VIOLATED
 from harness.register_clients import RegisterClients
 from harness.waiting import DEADLINE_S, wait_until
@@ -41,12 +41,15 @@ def answered(records, op, having=lambda record: True):
 
 
 def stale_read(records):
-    """The last read that differs from the one of the same key before it answers what that one did."""
-    reads = answered(records, GET)
+    """A read returns the value of an earlier one, although a put began and ended between them.
+
+    A write that overlaps the earlier read might also be ordered before it, and the history would stay linearizable."""
+    reads = answered(records, GET, lambda record: (record["output"]["item"] or {}).get("value"))
+    puts = [records[place] for place in answered(records, PUT)]
     for at, earlier in [(a, b) for a in reversed(reads) for b in reversed(reads) if b < a]:
         new, old = records[at], records[earlier]
-        between = new["key"] == old["key"] and old["return"] < new["call"]
-        if between and new["output"] != old["output"] and (new["output"]["item"] or {}).get("value"):
+        between = (put["key"] for put in puts if old["return"] < put["call"] and put["return"] < new["call"])
+        if new["key"] == old["key"] and new["key"] in between:
             new["output"] = copy.deepcopy(old["output"])
             return
     raise AssertionError("no such read")
