@@ -13,7 +13,7 @@ import threading
 import boto3
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
-from harness import tables
+from harness import files, raw_http, tables
 from harness.cluster import FIRST_PORTS, partitions
 from harness.nodes import Nodes, Place
 from harness.request_timeout import short_request_timeout  # noqa: F401
@@ -44,6 +44,22 @@ def lose(cluster, *numbers):
         cluster.kill(*running)
     for number in numbers:
         shutil.rmtree(cluster.node_folder(number))
+
+
+def wait_until_applied(cluster, survivor, table):
+    """A read cannot show this, since a replica that is behind forwards it. The lag in the status may be from before the writes."""
+
+    def applied(number):
+        status = raw_http.request(cluster.node(number)["admin_port"], "GET", "/cluster", None, {}).json()
+        return {one["id"]: one.get("applied", 0) for one in partitions(status, table) if number in one["replicas"]}
+
+    others = [applied(number) for number in set(cluster.numbers) - cluster.down - {survivor}]
+
+    def has_caught_up():
+        own = applied(survivor)
+        return own and all(index >= other.get(partition, 0) for partition, index in own.items() for other in others)
+
+    wait_until(has_caught_up, f"node {survivor} has applied the writes")
 
 
 def recover(cluster):
@@ -86,7 +102,7 @@ def test_the_survivor_keeps_everything_and_the_cluster_grows_back(own_cluster, e
     assert table in declined.stdout and "nothing was changed" in declined.stderr
     assert "160 items" in recover(cluster).stderr
     assert len(partitions(cluster.wait_until_whole(), table)) == 2
-    assert not any(b"item-0001" in path.read_bytes() for path in cluster.data_dir.rglob("*") if path.is_file())
+    assert not any(b"item-0001" in files.content(path) for path in files.files_in(cluster.data_dir) if path.is_file())
 
     cluster.kill(3)
     client = dynamodb_client(cluster.shared_endpoint(), attempts=8)
@@ -107,11 +123,12 @@ def test_each_partition_comes_from_its_best_copy_and_lost_ones_are_named(own_clu
     placed = partitions(cluster.wait_until_whole(), table)
     lost = placed[0]["replicas"]
     stale, current = sorted(set(cluster.numbers) - set(lost))
+    wait_until_applied(cluster, stale, table)
     cluster.kill(stale)
     client = cluster.client(current, attempts=8)
     tables.put_many(client, table, items(0, 100, "blue"))
-    blue = items(0, 100, "blue")
-    wait_until(lambda: contents(client, table, ConsistentRead=False) == blue, "the survivor has the writes")
+    wait_until_applied(cluster, current, table)
+    assert contents(client, table, ConsistentRead=False) == items(0, 100, "blue")
     lose(cluster, *lost)
 
     assert "ITS ITEMS ARE LOST" in recover(cluster).stdout
@@ -169,6 +186,7 @@ def test_transactions_over_copies_of_different_ages_are_whole_or_reported(own_cl
     pairs = [[one["pk"], other["pk"]][:: 1 if number % 2 else -1] for number, (one, other) in enumerate(zip(*halves, strict=False))]
     first, second = (set(partition["replicas"]) for partition in partitions(cluster.wait_until_whole(), table))
     stale, current = min(first - second), min(second - first)
+    wait_until_applied(cluster, stale, table)
     stale_is_down = threading.Event()
     done = []
 
@@ -195,8 +213,7 @@ def test_transactions_over_copies_of_different_ages_are_whole_or_reported(own_cl
     client = cluster.client(current, attempts=8)
     for pair in pairs[8:10]:  # one with its first item in each partition
         paint(pair, client)
-    late = {"TableName": table, "Key": {"pk": halves[1][9]["pk"]}}
-    wait_until(lambda: client.get_item(**late)["Item"]["colour"]["S"] != "red", "the survivor has the last transaction")
+    wait_until_applied(cluster, current, table)
     lose(cluster, *set(cluster.numbers) - {stale, current})
 
     report = recover(cluster).stdout
@@ -219,7 +236,7 @@ def test_the_check_of_transactions_does_without_a_damaged_part_of_a_log_that_is_
     noise = random.Random(1)
     tables.put_many(client, table, [item | {"colour": {"S": noise.randbytes(1000).hex()}} for item in items(0, 100)])
     client.put_item(TableName=table, Item=items(100, 101)[0])
-    wait_until(lambda: len(tables.scan_all(client, table)) == 101, "the survivor has applied the writes")
+    wait_until_applied(cluster, 3, table)
     cluster.stop()
     survivor = cluster.node_folder(3)
     assert "not confirmed" in command("recover", "--from", survivor).stderr  # this closes the newest segment
@@ -242,8 +259,16 @@ def test_the_operator_decides_about_keys_that_may_have_been_revoked(own_cluster)
             aws_secret_access_key=key["SecretAccessKey"], aws_session_token=key.get("SessionToken"),
         )
 
+    def is_accepted(key):
+        try:
+            return client(key).list_tables()
+        except ClientError as error:
+            assert error.response["Error"]["Code"] == "UnrecognizedClientException"
+            return None
+
     leaked, sound = (json.loads(key_command("create", "root", "-o", "json")) for _ in range(2))
     cluster.wait_until_whole()
+    wait_until(lambda: is_accepted(sound), "node 3 knows both keys")
     session = client(sound, "sts").get_session_token()["Credentials"]
     client(session).list_tables()
     cluster.kill(3)
@@ -259,7 +284,7 @@ def test_the_operator_decides_about_keys_that_may_have_been_revoked(own_cluster)
         assert tables.refusal(client(refused).list_tables)[0] == "UnrecognizedClientException"
     client(client(sound, "sts").get_session_token()["Credentials"]).list_tables()
     key_command("enable", leaked["AccessKeyId"])
-    wait_until(lambda: client(leaked).list_tables(), "the key works again")
+    wait_until(lambda: is_accepted(leaked), "the key works again")
 
 
 def succeeds(call, *arguments):
@@ -279,6 +304,7 @@ def test_the_archive_keeps_what_the_survivor_lacks(own_cluster):
     tables.put_many(client, table, items(0, 10))
     wait_until(lambda: restorable_until(client, table) > 0, "the first timeline")
     cluster.wait_until_whole()
+    wait_until_applied(cluster, 3, table)
     cluster.kill(3)
     tables.put_many(client, table, items(10, 20))
     backup = client.create_backup(TableName=table, BackupName="later")["BackupDetails"]["BackupArn"]
@@ -306,6 +332,7 @@ def test_an_interrupted_recovery_is_finished_and_an_old_folder_is_set_aside(own_
     table = tables.create(cluster.client())
     tables.put_many(cluster.client(), table, items(0, 10))
     cluster.wait_until_whole()
+    wait_until_applied(cluster, 1, table)
     cluster.stop()
     assert "nothing to recover" in command("recover", "--from", f"{cluster.node_folder(1)},{cluster.node_folder(2)}").stderr
     cluster.node_folder(2).rename(tmp_path / "away")

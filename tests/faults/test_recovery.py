@@ -8,7 +8,6 @@ import time
 
 import pytest
 from harness import tables
-from harness.cluster import partitions
 from harness.server import BINARY
 from harness.waiting import wait_until
 from harness.writers_in_order import WritersInOrder
@@ -22,6 +21,10 @@ def recovery_of(client, table):
 def latest(client, table):
     time_of = recovery_of(client, table).get("LatestRestorableDateTime")
     return time_of.timestamp() if time_of else 0
+
+
+def is_available(client, backup):
+    return client.describe_backup(BackupArn=backup)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE"
 
 
 def restored(client, target):
@@ -45,7 +48,7 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
     backups = []
     for round_number in range(10 if long_run else 1):
         backups.append(client.create_backup(TableName=table, BackupName="under-way")["BackupDetails"]["BackupArn"])
-        leader = partitions(cluster.status(), table)[0]["leader"]
+        leader = cluster.leader_of(table)
         cluster.kill(leader)
         time.sleep(1)
         if round_number % 2 == 0:
@@ -64,6 +67,7 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
     for number, moment in enumerate(moments):
         writers.check(restored(client, f"then-{number}"), moment)
     for number, arn in enumerate(backups):
+        wait_until(lambda arn=arn: is_available(client, arn), "the backup is complete")
         client.restore_table_from_backup(TargetTableName=f"backup-{number}", BackupArn=arn)
         writers.check(restored(client, f"backup-{number}"))
     checked = subprocess.run([BINARY, "backup", "verify", cluster.data_dir / "archive"], check=False, capture_output=True, text=True)

@@ -61,8 +61,9 @@ def outcome(regions, table):
 def assert_restored(regions, names):
     regions.run("delay", 0)
     assert [outcome(regions, name) for name in names] == ["ACTIVE"] * len(names)
-    expected = items_of(regions.client(EAST, attempts=10), TABLE)
-    assert len(expected) == 10 and all(items_of(regions.client(WEST, attempts=10), name) == expected for name in names)
+    expected = items_of(regions.client(EAST, attempts=10), TABLE, ConsistentRead=True)
+    assert len(expected) == 10
+    assert all(items_of(regions.client(WEST, attempts=10), name, ConsistentRead=True) == expected for name in names)
 
 
 def test_restores_survive_killed_nodes_and_a_source_node_with_an_old_state(started):

@@ -101,7 +101,7 @@ def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_repl
     wait_until(lambda: cause in both.refusal(), "the west refuses clients")
     for region in both.regions:
         wait_until(lambda region=region: cause in region.run("region", "list").stdout, "the status shows the cause")
-    assert cause in both.regions[1].log_tail()
+    wait_until(lambda: cause in both.regions[1].log_path.read_text(), "the log has the cause")
     wait_until(lambda: replica_states(both.east, both.table) == {WEST: "REGION_DISABLED"}, "the east shows the damage")
     assert table_status(both.west, both.table) == "UPDATING"
     for region in both.regions:

@@ -80,7 +80,8 @@ def test_a_collection_and_an_index_with_one_value_split_under_writes(own_cluster
     }
     wait_until(lambda: tables.query_all(client, table, **in_index) == items, "the index has every change")
     wait_until(lambda: tables.query_all(client, table, **in_index, ScanIndexForward=False) == items[::-1], "the index reads backwards")
-    reader = StreamReader([cluster.streams()], client.describe_table(TableName=table)["Table"]["LatestStreamArn"])
+    # The queries cause further splits, during which a new shard responds with 503.
+    reader = StreamReader([cluster.streams(attempts=8)], client.describe_table(TableName=table)["Table"]["LatestStreamArn"])
     reader.read_until(sum(1 + int(item["n"]["N"]) for item in items))
     assert reader.table("sk") == {item["sk"]["S"]: item for item in items}
 

@@ -71,7 +71,7 @@ def test_one_garbled_block(own_server, tmp_path, stripe):
 
         done = repair.repair(tmp_path / "data", "--yes")
         if done.returncode != 0:
-            assert "No folder has the definitions of the tables" in done.stderr, done.stderr
+            assert "No folder has the definitions of the tables" in done.stdout, done.stdout
             continue
         server.start()
         present = set(server.client().list_tables()["TableNames"])

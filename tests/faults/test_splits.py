@@ -199,6 +199,8 @@ def test_splits_under_load(own_cluster, long_run, progress):
         told = cluster.run("split", f"{table}/by-group" if number % 4 == 3 else table)
         assert "partitions" in told.stdout
     progress(f"{splits} splits in {time.monotonic() - begun:.1f} s")
+    # The command returns when the metadata leader has recorded the split, and the status may come from another node.
+    cluster.wait_for(lambda s: len(partitions(s, table) + partitions(s, f"{table}/by-group")) >= 2 + splits, "all splits are shown")
     status = cluster.wait_until_whole()
     of_index = splits // 4
     assert len(partitions(status, table)) == 1 + splits - of_index

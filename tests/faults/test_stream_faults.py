@@ -2,6 +2,7 @@
 change once, in the order of each item, and rebuilds the table exactly.
 """
 
+import http.client
 import itertools
 import random
 import shutil
@@ -69,7 +70,7 @@ def test_a_member_that_lost_its_folder_has_all_records(own_cluster, progress):
     cluster = own_cluster(args=["--partitions-per-table", "1"])
     table, arn = begin(cluster)
     writers = Writers(cluster, table, seed=2)
-    time.sleep(1)
+    wait_until(lambda: writers.writes >= 100, "the partition has items to split")
     cluster.run("split", table)
     for number in cluster.numbers:  # in the end nobody is there who was at the beginning
         cluster.kill(number)
@@ -104,7 +105,7 @@ class CutTail:
                     self.records.append(record)
                 tail.close()
                 self.cuts += 1
-            except OSError:  # its node is gone, or nothing came for a while
+            except (OSError, http.client.IncompleteRead):  # its node is gone, or nothing came for a while
                 pass
 
     def finish(self):

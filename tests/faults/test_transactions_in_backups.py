@@ -54,12 +54,12 @@ def test_backups_and_restored_seconds_have_transactions_whole(own_server, tmp_pa
     table = tables.create(client)
     client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
 
-    def latest():
+    def restorable(end):
         described = client.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"]
-        moment = described["PointInTimeRecoveryDescription"].get("LatestRestorableDateTime")
-        return moment.timestamp() if moment else 0
+        moment = described["PointInTimeRecoveryDescription"].get(f"{end}RestorableDateTime")
+        return int(moment.timestamp()) if moment else 0
 
-    wait_until(latest, "recovery has begun")
+    wait_until(lambda: restorable("Latest"), "recovery has begun")
     stop = threading.Event()
     with ThreadPoolExecutor(CLIENTS) as pool:
         clients = [pool.submit(transfer_until, stop, server.client(), table, seed) for seed in range(CLIENTS)]
@@ -67,7 +67,10 @@ def test_backups_and_restored_seconds_have_transactions_whole(own_server, tmp_pa
             wait_until(lambda: client.scan(TableName=table, Limit=1)["Count"], "transfers have begun")
             first = int(time.time()) + 1
             backups = [back_up(client, table) for _ in range(BACKUPS)]
-            wait_until(lambda: latest() >= first + SECONDS - 1, "the seconds are archived")
+            # The earliest second moves forward if the first copy of the items already has some transfers.
+            wait_until(lambda: restorable("Latest") > restorable("Earliest"), "the items were read once")
+            first = max(first, restorable("Earliest"))
+            wait_until(lambda: restorable("Latest") >= first + SECONDS - 1, "the seconds are archived")
         finally:
             stop.set()
         for one in clients:
