@@ -228,7 +228,7 @@ def test_latency_outlasts_a_timeout_and_the_write_happens(server, client, table)
     with pytest.raises(botocore.exceptions.ReadTimeoutError):
         server.client(read_timeout=0.2).put_item(TableName=table, Item=key(1))
     client.put_item(TableName=table, Item=key(2))
-    assert stored(client, table) == [1, 2]
+    wait_until(lambda: stored(client, table) == [1, 2], "the write whose client has left is applied too")
 
 
 def test_an_index_lags_and_catches_up(server, client):

@@ -52,6 +52,8 @@ def test_a_failing_backup_shows_its_error_until_it_succeeds(own_server, tmp_path
             wait_until(lambda: details()["BackupStatus"] == "AVAILABLE", "the backup is available")
 
         wait_until_available(back_up())
+        # The first backup starts this job, and a write in progress would create the folder again.
+        wait_for_job(server, "archive_claim", lambda job: job["last_success"] is not None)
         archive.rename(tmp_path / "unmounted")
         arn = back_up()
         job = wait_for_job(server, "backup", lambda job: job["state"] == "retrying")

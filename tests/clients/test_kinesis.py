@@ -305,7 +305,8 @@ def test_a_restart_loses_nothing_and_metrics_tell_of_the_lag(
         lambda: f"stator_stream_group_lag_records{labels} 3\n" in server.metrics(),
         "the lag is told",
     )
-    assert server.metric(f"stator_stream_group_failures{labels}") > 0
+    # The lag may have been measured before the first delivery failed.
+    wait_until(lambda: server.metric(f"stator_stream_group_failures{labels}") > 0, "the failure is counted")
     server.kill()
     server.start()
     stream.away = False

@@ -52,6 +52,9 @@ def test_a_single_process_reseals_by_itself_after_sighup(own_server, tmp_path):
     write_keys(source, NEW, OLD)
     server.process.send_signal(signal.SIGHUP)
     wait_for_status(access, "unused")
+    # The status needs only the first copy of a resealed key. A write of the second one would create the folder again.
+    copies = [path.with_name(path.name.replace("-1.json", "-2.json")) for path in archive.glob("keys/*-1.json")]
+    wait_until(lambda: copies and all(path.exists() for path in copies), "the archive has both copies of each key")
 
     # While the archive is not mounted, nobody can tell whether it needs the old key. The retry needs no second signal.
     archive.rename(tmp_path / "away")
@@ -134,8 +137,7 @@ def test_a_cluster_retires_its_key_despite_steps_out_of_order(own_cluster):
     cluster.kill(3)
     assert "all nodes must report" in first.run("master-key", "reseal", check=False).stderr
     cluster.restart(3)
-    cluster.wait_until_whole()
-    follower = nodes[cluster.status()["metadata"]["leader"] % 3]
+    follower = nodes[cluster.wait_until_whole()["metadata"]["leader"] % 3]
     follower.run("master-key", "reseal")
     wait_for_status(first, "unused")
     for source in sources:

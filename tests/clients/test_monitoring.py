@@ -27,6 +27,15 @@ def view(cluster, node):
     return json.loads(admin(cluster, node, "/cluster"))
 
 
+def leader_with_view(cluster, nodes):
+    """Returns the first partition's leader and the view that shows it, because another election may follow at any time."""
+    for node in nodes:
+        seen = view(cluster, node)
+        if seen["tables"][0]["partitions"][0]["leader"] == node and seen["leaderless_partitions"] == 0:
+            return node, seen
+    return None
+
+
 def root_status(cluster, node):
     try:
         return urllib.request.urlopen(cluster.endpoint(node), timeout=DEADLINE_S).status
@@ -78,9 +87,7 @@ def test_a_cluster_that_loses_nodes_says_so(own_cluster):
 
     cluster.kill(dead)
     wait_until(lambda: view(cluster, first)["tables"][0]["partitions"][0]["leader"] in (first, second), "there is a new leader")
-    leader = view(cluster, first)["tables"][0]["partitions"][0]["leader"]
-    wait_until(lambda: view(cluster, leader)["leaderless_partitions"] == 0, "all partitions have a leader")
-    seen = view(cluster, leader)
+    leader, seen = wait_until(lambda: leader_with_view(cluster, (first, second)), "all partitions have a leader")
     assert (seen["has_majority"], seen["fully_replicated"], seen["nodes_expected"], seen["nodes_connected"]) == (True, False, 3, 2)
     assert seen["under_replicated_partitions"] == partitions
     assert seen["tables"][0]["partitions"][0]["lag_known"] is False

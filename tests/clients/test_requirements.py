@@ -25,6 +25,7 @@ from harness.regions import (
     pair,
     update_replica,
     wait_until_equal,
+    when_free,
 )
 from harness.repair import repair
 from harness.server import ServerDied
@@ -176,7 +177,7 @@ def test_a_rolling_restart_switches_auth_on_and_off(own_cluster):
     problems = cluster.run("status", "--check", code=1).stdout
     assert "node 3 serves with auth off" in problems and "node 1 serves" not in problems
     cluster.rolling_restart()
-    cluster.run("status", "--check")
+    wait_until(lambda: cluster.run("status", "--check", code=None).returncode == 0, lambda: cluster.run("status").stdout)
     assert tables.refusal(cluster.client(3).list_tables)[0] == STRANGER
     cluster.stop()
     cluster.start("--auth", "off")
@@ -283,7 +284,9 @@ def test_regions_switch_a_protection_on_one_after_the_other(started, tmp_path):
     wait_until_refused(east, west)
     wait_until_refused(west, east)
     assert f"{WEST} shares no new tables" in east.run("region", "list").stdout
-    assert "and ap-south-1 has encrypt-data off" in tables.refusal(update_replica, west.client(), table, "Create", SOUTH)[1]
+    # Two seconds after its restart, the east proposes a new epoch, which may outbid this change.
+    refused = tables.refusal(when_free, lambda: update_replica(west.client(), table, "Create", SOUTH))
+    assert "and ap-south-1 has encrypt-data off" in refused[1]
 
     encrypt(west, "on")
     second = tables.create(west.client())

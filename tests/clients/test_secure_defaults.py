@@ -139,6 +139,7 @@ def test_control_characters_are_escaped(own_server):
         where = ["--endpoint", server.endpoint]
         assert stator("trigger", "create", table, "--webhook", hook.url, "--from", "trim_horizon", *where).returncode == 0
         wait_until(lambda: "FORGED" in stator("trigger", "status", *where).stdout, "the error is shown")
+        wait_until(lambda: "FORGED" in server.log_path.read_text(), "the error is logged")
         for text in (stator("trigger", "status", *where).stdout, server.log_path.read_text()):
             assert r"[2J\x9b" in text and "\x1b" not in text and "\nFORGED" not in text
         as_json = stator("trigger", "status", "--output", "json", *where).stdout

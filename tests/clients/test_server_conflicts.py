@@ -41,7 +41,7 @@ def test_status_knows_a_node_whose_recorded_instance_is_out_of_date(own_cluster)
     file = cluster.node_folder(1) / "api.url"
     url, _, identity = file.read_text().splitlines()
     file.write_text(f"{url}\n1\n{identity}\n")
-    assert cluster.status()["nodes"][0]["ready"]
+    cluster.wait_for(lambda status: status["nodes"][0]["ready"], "the node is ready")  # it is not during an election
 
 
 def test_the_default_admin_port_is_that_of_the_default_server(own_network, stator):
