@@ -353,7 +353,9 @@ def test_a_store_that_takes_objects_between_its_refusals_is_not_full(in_bucket, 
     objects, early_deletions = [], []
 
     def refuses_every_other_object(handler):
-        if handler.command == "DELETE" and "/tables/" in handler.path and "CREATING" in last_backups(in_bucket).values():
+        # A visit that is still running when the table is deleted replaces the numbered copy of its progress.
+        is_history = "/tables/" in handler.path and "/progress/" not in handler.path
+        if handler.command == "DELETE" and is_history and "CREATING" in last_backups(in_bucket).values():
             early_deletions.append(handler.path)
         if stores_lines(handler) and "/backups/" in handler.path:
             objects.append(handler.path)

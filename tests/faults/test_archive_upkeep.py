@@ -7,6 +7,7 @@ import re
 import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import unquote
 
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
@@ -136,13 +137,16 @@ def test_an_idle_table_is_copied_into_an_archive_that_was_started_again(own_serv
     site.recover()
     wait_until(lambda: stored(aws, "idle.json"), "the table is idle")
     assert run("backup", "init", "s3://new/a").returncode == 0
-    label = aws.objects["new/a/archive.json"]
+    label, respond = aws.objects["new/a/archive.json"], aws.s3
 
-    def replace_archive(method, name):  # between two claims, so that no request fails
-        if method == "PUT" and name.endswith("idle.json") and "new/a/archive.json" in aws.objects:
-            aws.objects = {"backups/a/archive.json": label}
+    def replace_archive(key, method, target, body):
+        # A claim begins with this listing, so the archive changes between two claims, and no request fails.
+        if unquote(target).endswith("prefix=a/owners/") and "new/a/archive.json" in aws.objects:
+            [mark] = stored(aws, "idle.json")  # The server stores marks without a check, so one can reach the new archive.
+            aws.objects = {"backups/a/archive.json": label, mark: aws.objects[mark]}
+        return respond(key, method, target, body)
 
-    aws.refuse = replace_archive
+    aws.s3 = replace_archive
     wait_until(lambda: "new/a/archive.json" not in aws.objects and stored(aws, "base.json"), "the table is copied again")
     site.archived()
     assert archived_keys(MOCK_ARCHIVE) == ["a"]

@@ -93,9 +93,10 @@ def wait_for_lines(path, count, loader, server):
         return path.read_bytes().count(b"\n")
 
     def enough():
+        runs = loader.poll() is None  # It may write its last lines and end right after they are counted.
         if lines() >= count:
             return True
-        assert loader.poll() is None, f"the loader ended\n{loader_output(path.parent)}"
+        assert runs, f"the loader ended\n{loader_output(path.parent)}"
         server.check()
         return False
 

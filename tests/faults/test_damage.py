@@ -8,6 +8,7 @@ import random
 import pytest
 
 from harness import raw_http, tables
+from harness.files import content
 from harness.load import Load
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import wait_until
@@ -65,8 +66,7 @@ def test_a_damaged_store_is_made_anew_from_the_others(own_cluster, long_run, pro
             cluster.restart(victim)
 
             def replaced():
-                now = cluster.node_folder(victim) / "INCARNATION"
-                return now.exists() and now.read_text() not in ("", incarnation)
+                return content(cluster.node_folder(victim) / "INCARNATION").decode() not in ("", incarnation)
 
             wait_until(replaced, f"node {victim} has a new data folder")
             cluster.wait_until_whole()

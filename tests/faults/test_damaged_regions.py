@@ -64,7 +64,7 @@ def test_a_region_whose_nodes_are_all_damaged_does_not_release_the_last_sound_re
             damage_items(west.node_folder(node), "items*", 0.5)
         regions.start()
 
-        east.client().delete_table(TableName=TABLE)
+        when_free(east.client().delete_table, TableName=TABLE)
 
         def waits():
             return any("a removal waits" in west.log_path(node).read_text() for node in (1, 2, 3))
@@ -88,7 +88,8 @@ def test_a_member_whose_journal_cannot_be_opened_is_damaged(three, witness):
     tables.create(east.client(), name=TABLE)
     make_strong(east.client(), TABLE, *(([WEST], SOUTH) if witness else ([WEST, SOUTH],)))
     west.stop()  # so the others keep all entries
-    tables.put_many(east.client(), TABLE, WRITTEN.values())
+    # The journal may need an election, which can outlast the timeout of a request.
+    tables.put_many(east.client(attempts=5), TABLE, WRITTEN.values())
     south.stop()
     # The versions of the journal's state precede its first entry, and may begin in an earlier block.
     damage_items(south.data_dir, "items", 0, lambda file, at: garble(file, at - 6000, 6100))
@@ -106,7 +107,8 @@ def test_a_replica_that_cannot_read_an_entry_to_apply_is_damaged(three):
     when_free(west.client().update_table, TableName=TABLE, SSESpecification=key)
     west.run("kms", "disable", "western")  # so its entries stay unapplied
     three[2].stop()  # so it has them all
-    tables.put_many(east.client(), TABLE, WRITTEN.values())
+    # The journal may need an election, which can outlast the timeout of a request.
+    tables.put_many(east.client(attempts=5), TABLE, WRITTEN.values())
     three[2].start()
     west.stop()
     west.start()

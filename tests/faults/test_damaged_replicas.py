@@ -102,8 +102,9 @@ def test_a_replica_with_a_damaged_file_is_not_sound_and_can_be_replaced(both):
     wait_until_marked(east, WEST)
     with pytest.raises(ClientError, match="has unreadable items"):
         items_of(west.client(), TABLE)
-    with pytest.raises(ClientError, match="No other replica"):
-        east.client().delete_table(TableName=TABLE)
+    # The deletion is refused for another reason until the east has reconnected, and while the west proposes a change.
+    delete = east.client().delete_table
+    wait_until(lambda: "No other replica" in tables.refusal(delete, TableName=TABLE)[1], "the refusal names the last replica")
 
     when_free(lambda: update_replica(east.client(), TABLE, "Delete", WEST))
     wait_until_deleted(west)
@@ -290,7 +291,8 @@ def test_a_leader_that_cannot_read_its_journal_lets_another_one_lead(own_regions
     tables.create(east.client(), name=TABLE)
     make_strong(east.client(), TABLE, [WEST, SOUTH])
     south.stop()
-    fill(east)
+    # The journal may need an election, which can outlast the timeout of a request.
+    tables.put_many(east.client(attempts=5), TABLE, WRITTEN.values())
     assert items_of(west.client(), TABLE, ConsistentRead=True) == WRITTEN
     east.stop()
     west.stop()
@@ -337,7 +339,7 @@ def test_a_strong_table_is_not_dissolved_in_a_region_with_a_damaged_file(own_reg
     west.start()
     wait_until_marked(east, WEST)
     with pytest.raises(ClientError, match="has unreadable items"):
-        west.client().update_table(TableName=TABLE, **strong_updates("Delete", [EAST, SOUTH]))
+        when_free(west.client().update_table, TableName=TABLE, **strong_updates("Delete", [EAST, SOUTH]))
     dissolve(east.client(), TABLE, [WEST, SOUTH])
     wait_until_deleted(west, south)
     assert items_of(east.client(), TABLE) == WRITTEN
