@@ -129,15 +129,22 @@ def test_the_server_renews_its_keys_with_the_current_token(aws, own_server, tmp_
     client = server.client()
     table = tables.create(client)
     wait_until(lambda: aws.signers, "the server reaches the archive")
-    aws.sts_error = error(400, "InvalidIdentityToken")
+    issue_keys = aws.sts
+
+    def refuse_first_token(key, body):
+        """A request with that token may still be on its way when the file changes, and must not get keys for an hour."""
+        response = issue_keys(key, body)
+        return error(400, "InvalidIdentityToken") if b"WebIdentityToken=first" in body else response
+
+    aws.sts = refuse_first_token
 
     def fails():
         client.create_backup(TableName=table, BackupName="any")
         return "for web failed: InvalidIdentityToken (from 127.0.0.1:" in server.log_path.read_text()
 
     wait_until(fails, "the keys expire", interval=1)
+    aws.key_seconds = 3600
     token.write_text("second+/=")
-    aws.key_seconds, aws.sts_error = 3600, None
     wait_until(lambda: aws.signers[-1] == f"web-{len(aws.assumed)}", "the server has new keys")
     assert [aws.assumed[at][1]["WebIdentityToken"] for at in (0, -1)] == ["first", "second+/="]
 

@@ -11,6 +11,7 @@ import subprocess
 import pytest
 from harness import decoys, ports
 from harness.server import ROOT
+from harness.waiting import wait_until
 
 stator = decoys.stator  # a fixture
 
@@ -115,5 +116,6 @@ def test_a_cluster_in_a_project(stator, own_cluster, tmp_path):
 
 
 def test_the_log_of_the_only_node_needs_no_number(stator, own_cluster):
-    own_cluster(name="stator-data", nodes=1)
+    cluster = own_cluster(name="stator-data", nodes=1)
+    wait_until(lambda: "Ctrl-C stops it.\n" in cluster.log(1), "the banner, which follows readiness, is printed")
     assert "serves the DynamoDB API" in stator("cluster", "logs").stdout

@@ -261,4 +261,4 @@ def test_nodes_share_a_bucket(own_cluster, object_store):
     target = tables.unique_name("restored")
     survivor.restore_table_from_backup(TargetTableName=target, BackupArn=arn)
     wait_active(survivor, target)
-    assert by_key(tables.scan_all(survivor, target)) == by_key(ITEMS)
+    assert by_key(tables.scan_all(survivor, target, ConsistentRead=True)) == by_key(ITEMS)

@@ -82,7 +82,8 @@ def test_it_keeps_its_port_and_ends_with_the_nodes(own_cluster):
         lambda: cluster.shared_endpoint() == cluster.endpoint(1),
         "the endpoint has ended",
     )
-    assert "the endpoint on port" in cluster.run("status", "--check", code=1).stdout
+    # The status names the endpoint only if a node has confirmed its readiness within half a second.
+    wait_until(lambda: "the endpoint on port" in cluster.run("status", "--check", code=1).stdout, "the status names the endpoint")
     assert cluster.start()["endpoint"] == endpoint
     cluster.stop()
     assert not process_runs(cluster.state()["endpoint"]["pid"])

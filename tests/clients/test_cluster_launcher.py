@@ -196,6 +196,7 @@ def test_a_cluster_of_one(own_cluster):
 def test_logs(own_cluster):
     cluster = own_cluster(nodes=1)
     log = cluster.node_folder(1) / "stator.log"
+    wait_until(lambda: "Ctrl-C stops it.\n" in log.read_text(), "the banner, which follows readiness, is printed")
     with log.open("a") as file:
         file.write("one\ntwo\n")
     assert cluster.run("logs", 1, "-n", 2).stdout == "one\ntwo\n"

@@ -7,6 +7,7 @@ import pytest
 
 from harness import raw_http, tables
 from harness.cluster import partitions
+from harness.waiting import wait_until
 
 ROWS = 60
 
@@ -104,7 +105,8 @@ def test_batches_scans_and_queries_cross_the_nodes(clients, table, sorted_table)
         keys = [{"pk": row(number)["pk"]} for number in range(ROWS)]
         answer = client.batch_get_item(RequestItems={table: {"Keys": keys, "ConsistentRead": True}})
         assert len(answer["Responses"][table]) == ROWS and not answer["UnprocessedKeys"]
-        assert client.describe_table(TableName=table)["Table"]["ItemCount"] == ROWS
+        # A node counts the items of its own replica, which may be behind the leader's.
+        wait_until(lambda client=client: client.describe_table(TableName=table)["Table"]["ItemCount"] == ROWS, "all are counted")
     for partition in ("a", "b", "c", "d"):
         tables.put_many(
             clients[0], sorted_table, [{"pk": {"S": partition}, "sk": {"S": f"{n:03}"}} for n in range(ROWS)]

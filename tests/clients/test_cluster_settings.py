@@ -142,7 +142,7 @@ def test_the_security_checklist_holds_through_restarts_and_a_kill(own_cluster, t
 
     for node in cluster.wait_until_whole()["nodes"]:
         assert node["endpoint"].startswith("https://")
-        assert len(tables.scan_all(client_of(node["endpoint"], key, authority), table)) == visitors.written + 1
+        assert len(tables.scan_all(client_of(node["endpoint"], key, authority), table, ConsistentRead=True)) == visitors.written + 1
         with pytest.raises(ClientError, match="UnrecognizedClientException"):
             client_of(node["endpoint"], STRANGER, authority).scan(TableName=table)
         assert admin_status(node["admin"] + "/metrics", authority) == 401

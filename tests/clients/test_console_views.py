@@ -4,6 +4,7 @@ import json
 import re
 import shlex
 import subprocess
+import time
 import urllib.request
 
 import pytest
@@ -198,6 +199,7 @@ def test_another_region_has_its_lag_a_link_and_an_event_for_a_cut(console, reque
     with ended_after(request) as made:
         made.append(regions := LocalRegions(tmp_path / "regions"))
         regions.start()
+        paired_ms = int(time.time() * 1000)
         client = regions.client(EAST)
         table = tables.create(client, **STREAM)
         add_replica(client, table, WEST)
@@ -206,6 +208,9 @@ def test_another_region_has_its_lag_a_link_and_an_event_for_a_cut(console, reque
         expect(west).to_contain_text(re.compile(rf"Connected[\d.]+ m?s0{table}"))
         expect(console.card("Recent events")).to_contain_text("started recording")
 
+        # Events are differences between samples, so one has to be taken between the pairing and the cut.
+        samples = f"{admin(regions.clusters[EAST])}/console/history?since={paired_ms}"
+        wait_until(lambda: console.page.request.get(samples).json()["samples"], "a sample has the other region")
         regions.run("cut", WEST)
         client.put_item(TableName=table, Item={"pk": {"S": "a"}})
         expect(console.card("Recent events")).to_contain_text(f"Region {WEST} was cut off")
