@@ -222,12 +222,12 @@ def is_whole(status, size):
 
 
 def process_runs(pid):
-    """Neither ended nor a zombie."""
+    """A process shows as a zombie once its first thread has ended, but keeps its ports and locks until the last one has."""
     try:
         fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     except OSError:
         return False
-    return fields[0] not in "ZX"
+    return fields[0] not in "ZX" or int(fields[17]) > 1
 
 
 def cpu_seconds(pid):

@@ -40,6 +40,8 @@ class Kinesis:
 
             def do_POST(self):
                 body = self.rfile.read(int(self.headers["Content-Length"]))
+                if len(body) < int(self.headers["Content-Length"]):
+                    raise ConnectionAbortedError  # The signature of a partial body would count as a violation.
                 with stream._lock:
                     status, answer = stream._take(self.path, self.headers, body)
                 text = json.dumps(answer).encode()

@@ -147,7 +147,7 @@ def check_ledger(ledger, found):
     return wrong
 
 
-def compare(client, table, writers, progress):
+def compare(client, table, writers, progress, *, replicated=False):
     items = tables.scan_all(client, table, ConsistentRead=True)
     found = {writer.number: {} for writer in writers}
     for item in items:
@@ -156,7 +156,13 @@ def compare(client, table, writers, progress):
         found[number][item["sk"]["S"]] = item
     wrong = [line for writer in writers for line in check_ledger(writer.ledger, found[writer.number])]
     assert wrong == []
-    assert client.describe_table(TableName=table)["Table"]["ItemCount"] == len(items)
+
+    def item_count():
+        return client.describe_table(TableName=table)["Table"]["ItemCount"]
+
+    if replicated:  # A node counts the items of its own replica, which may be behind the leader's.
+        wait_until(lambda: item_count() == len(items), lambda: f"ItemCount is {item_count()}, not {len(items)}")
+    assert item_count() == len(items)
     acknowledged = sum(len(writer.ledger.rows_acknowledged) for writer in writers)
     maybe = sum(len(writer.ledger.rows_maybe) for writer in writers)
     progress(f"{acknowledged} rows acknowledged, {maybe} in doubt, {len(items)} items there")

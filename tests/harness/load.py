@@ -31,4 +31,4 @@ class Load:
 
     def compare_on_each_node(self, progress):
         for number in self.cluster.numbers:
-            compare(self.cluster.client(number), self.table, self.writers, progress)
+            compare(self.cluster.client(number), self.table, self.writers, progress, replicated=True)

@@ -33,6 +33,8 @@ class MockAws:
 
             def do_GET(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                if len(body) < int(self.headers.get("Content-Length", 0)):
+                    raise ConnectionAbortedError  # S3 stores nothing of an interrupted upload.
                 key = "".join(re.findall(r"Credential=([^/]*)", self.headers.get("Authorization", "")))
                 status, response = mock.sts(key, body) if self.command == "POST" else mock.s3(key, self.command, self.path, body)
                 self.send_response(status)

@@ -112,6 +112,9 @@ class Nodes(NodeLogs):
     def pause(self, *numbers):
         for number in numbers:
             self.processes[number].send_signal(signal.SIGSTOP)
+        # The other threads keep working until the one that receives the signal is scheduled.
+        files = [pathlib.Path(f"/proc/{self.processes[number].pid}/status") for number in numbers]
+        wait_until(lambda: all("State:\tT" in file.read_text() for file in files), "the nodes are paused", interval=0.001)
 
     def resume(self, *numbers):
         for number in numbers:

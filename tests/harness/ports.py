@@ -1,5 +1,6 @@
-"""Ports for programs that cannot pick their own."""
+"""Ports for programs that cannot pick their own, or need the same again after a restart."""
 
+import collections
 import os
 import random
 import socket
@@ -13,7 +14,7 @@ _OFFSET = 2 + 12 * WORKER
 FIRST_PORTS = range(11_000 + _OFFSET, 27_000, 500)
 PORTS = [hundred + _OFFSET + one for hundred in range(11_000, 32_000, 100) for one in range(6, 12)]
 _random = random.SystemRandom()  # two runs beside each other choose differently, whatever their tests' seeds are
-_given = set()
+_given = collections.deque(maxlen=len(PORTS) // 2)
 
 
 def is_free(port, host="127.0.0.1"):
@@ -25,14 +26,12 @@ def is_free(port, host="127.0.0.1"):
 
 
 def free_ports(count, host="127.0.0.1"):
-    """None that was given before, since its program may not have opened it yet."""
+    """None that was given recently, since its program may not have opened it yet, or may be restarting."""
     ports = []
     while len(ports) < count:
-        if len(_given) > len(PORTS) // 2:
-            _given.clear()
         port = _random.choice(PORTS)
         if port in _given or not is_free(port, host):
             continue
-        _given.add(port)
+        _given.append(port)
         ports.append(port)
     return ports

@@ -20,6 +20,7 @@ import weakref
 import boto3
 from botocore.config import Config
 
+from harness.ports import free_ports
 from harness.waiting import DEADLINE_S, wait_until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -82,6 +83,9 @@ class Server:
         """Starts the process and returns at once; start() waits until it serves."""
         if not os.access(self.binary, os.X_OK):
             raise FileNotFoundError(f"no server to test: {self.binary} (tests/run builds it; STATOR_BINARY names another)")
+        # If the system picked them, it could give them to another worker's server while this one restarts.
+        self.port = self.port or free_ports(1)[0]
+        self.admin_port = self.admin_port or free_ports(1)[0]
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
                 self.command(), stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, env=self.env, cwd=self.cwd

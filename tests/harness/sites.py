@@ -36,7 +36,6 @@ class Site:
             path.write_bytes(b"")
 
     def start_peer(self):
-        self.peer.port = self.peer.admin_port = 0  # the last ones may have gone to a connection meanwhile
         self.peer.start()
 
     def pair(self):
@@ -55,7 +54,6 @@ class SingleSite(Site):
 
     def start(self, archive_interval=OFTEN):
         self.server.env = os.environ | {"STATOR_ARCHIVE_INTERVAL": str(archive_interval)}
-        self.server.port = self.server.admin_port = 0
         self.server.start()
 
     def starts(self):

@@ -114,5 +114,8 @@ def event_of(change):
 def rebuilt(records):
     """The table as the records make it; of one that came again the first counts."""
     reader = StreamReader([None], None)
-    reader.records = list({record["eventID"]: record for record in reversed(records)}.values())[::-1]
+    first = {}
+    for record in records:
+        first.setdefault(record["eventID"], record)
+    reader.records = list(first.values())
     return reader.table()
