@@ -1,6 +1,7 @@
 """Compares the output that a page shows with what its commands printed."""
 
 import re
+import sys
 
 # Quotes end a word too, so that a line of compact JSON is not one word that may differ as a whole.
 WORD = r'[^\s"]+'
@@ -28,3 +29,7 @@ def first_missing_line(shown, printed, varies=False):
         if line != "..." and not any(map(pattern_of(line, varies).fullmatch, remaining)):
             return line
     return None
+
+
+if __name__ == "__main__":  # shown_output.py SHOWN [varies] < PRINTED
+    sys.exit(first_missing_line(sys.argv[1], sys.stdin.read(), "varies" in sys.argv[2:]) is not None)

@@ -8,6 +8,8 @@ the lines before a block change that:
     <!-- exits with N -->           its last command does
     <!-- prints: TEXT -->           the page goes on once its output has TEXT
     <!-- output varies -->          words with a digit may differ from the output that is shown
+    <!-- repeats: TEXT -->          its last command that begins with TEXT reads something eventually consistent, and is repeated
+                                    until the output is as shown or, if other commands follow it, until it succeeds
 
 A block of the language text that directly follows one of sh shows its output, which is checked (shown_output.py has the rules).
 A block that runs until stopped has until the end of the page to print it.
@@ -28,7 +30,7 @@ from shown_output import first_missing_line
 
 PAGES = ["README.md", *sorted(str(page.relative_to(ROOT)) for page in (ROOT / "docs").rglob("*.md") if page.parent.name != "internals")]
 BLOCK = re.compile(r"^((?: *<!-- .* -->\n)*)( *)```(\w*)\n((?s:.*?))^ *```$", re.MULTILINE)
-MARK = re.compile(r"<!-- (not run: |runs until stopped|exits with |prints: |output varies)(.*?) ?-->")
+MARK = re.compile(r"<!-- (not run: |runs until stopped|exits with |prints: |repeats: |output varies)(.*?) ?-->")
 PAGE_TIMEOUT_S = 5 * DEADLINE_S
 PREPARE = f"""
 set -eE -o pipefail
@@ -40,6 +42,14 @@ await() {{
   for _ in $(seq {5 * DEADLINE_S}); do grep -rqF -- "$1" "$printed" && return; sleep 0.2; done
   echo "never printed: $1"
   exit 1
+}}
+repeat() {{  # the block's output file, a command, and the arguments of shown_output.py
+  local size=$(stat -c %s "$1") end=$((SECONDS + {DEADLINE_S}))
+  until eval "$2" && {shlex.join([sys.executable, str(ROOT / "tests/manual/shown_output.py")])} "${{@:3}}" <"$1"; do
+    [ $SECONDS -lt $end ] || {{ echo "never succeeded with the output that is shown: $2"; exit 1; }}
+    sleep 0.2
+    truncate -s "$size" "$1"
+  done
 }}
 """
 # These pages set up the sample table and the variables themselves. All others begin with SAMPLE.
@@ -103,6 +113,11 @@ def script_of(page):
         commands = block.text.replace("\\\n", "").splitlines()
         if "runs until stopped" in kinds:
             commands = [f"{{ {one}\n}} &" + ("" if is_ended_by(page, one) else " running+=($!)") for one in commands if one]
+        if "repeats: " in kinds:
+            at = max(number for number, one in enumerate(commands) if one.startswith(kinds["repeats: "]))
+            words = [f"{commands[at]} || exit", block.shown] if at == len(commands) - 1 else [commands[at], ""]
+            words += ["varies"] if "output varies" in kinds else []
+            commands[at] = f'repeat "$printed/{block.output_file}" {shlex.join(words)}'
         if "exits with " in kinds:
             commands[-1] = f"code=0; {{ {commands[-1]}\n}} || code=$?; [ $code = {kinds['exits with ']} ]"
         lines += commands + [f"await {shlex.quote(value)}" for kind, value in block.marks if kind == "prints: "]
