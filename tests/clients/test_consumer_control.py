@@ -202,7 +202,9 @@ def test_a_killed_member_leaves_its_dropped_batch_and_is_no_member(stator, own_s
     assert (report["version"], report["responseContext"]["statusCode"], len(report["Records"])) == ("1.0", 503, 1)
     assert report["DDBStreamBatchInfo"]["approximateArrivalOfFirstRecord"][:19] <= report["timestamp"]
 
-    series = f'stator_stream_group_members{{group="mail",kind="group",table="{table}"}} 0'
-    wait_until(lambda: series in server.metrics(), "the metric has no member", interval=0.5)
+    series = f'stator_stream_group_members{{group="mail",kind="group",table="{table}"}}'
+    # The last measurement may be from before the member joined. The next two still count the killed member.
+    wait_until(lambda: f"{series} 1" in server.metrics(), "the metric has the member", interval=0.5)
+    wait_until(lambda: f"{series} 0" in server.metrics(), "the metric has no member", interval=0.5)
     described = groups("describe", table, "mail")
     assert (described["members"], {shard["member"] for shard in described["shards"]}) == (0, {""})

@@ -266,7 +266,8 @@ def test_a_restore_without_the_cluster(server, tmp_path):
     table = archived(server, **SORTED)
     tables.put_many(client, table, ITEMS)
     backup = client.create_backup(TableName=table, BackupName="nightly")["BackupDetails"]["BackupArn"]
-    export(client, table)  # by then the archive has all
+    export(client, table)  # by then the archive has all changes, but the backup is a separate job
+    wait_until(lambda: client.list_backups()["BackupSummaries"][0]["BackupStatus"] == "AVAILABLE", "the backup ends", TIMEOUT_S)
     server.stop()
     source = ["restore", "--from", server.data_dir / "archive"]
     latest = run(*source, "--table", table)

@@ -82,6 +82,8 @@ def test_a_limit_that_was_set_during_an_outage_is_kept_and_shown(regions, wires)
     add_replica(east, TABLE, WEST)
     wires.set_cut(*regions, True)
     east.update_table(TableName=TABLE, OnDemandThroughput=limit(300))
+    # Otherwise the next wait could see the old connection, and the west would make its changes alone too.
+    wait_until(lambda: regions[1].pairs()[EAST]["state"] != "connected", "the west notices the outage")
     wires.set_cut(*regions, False)
     regions[1].wait_until_connected(regions[0])
     for units in (150, 200):

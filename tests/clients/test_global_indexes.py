@@ -6,6 +6,7 @@ import threading
 import pytest
 
 from harness import tables
+from harness.dev_routes import post
 from harness.tables import GROUP_DEFINITIONS, GROUP_INDEX, refusal, scan_all
 from harness.waiting import wait_until
 
@@ -56,6 +57,11 @@ def keys(items):
 def index_status(client, table):
     indexes = client.describe_table(TableName=table)["Table"].get("GlobalSecondaryIndexes", [])
     return {one["IndexName"]: one["IndexStatus"] for one in indexes}
+
+
+def hold_builds(server):
+    """A build still reads its items, but cannot end while the index lags. A restart clears the fault."""
+    assert post(server, "/faults", {"kind": "index-lag", "delay_ms": 3_600_000})[0] == 200
 
 
 def test_an_answered_write_is_in_the_index(client, table):
@@ -149,36 +155,28 @@ def test_an_index_made_later_has_what_was_there_and_what_came_meanwhile(client):
     client.delete_table(TableName=table)
 
 
-def test_a_table_is_active_again_while_its_new_index_is_filled(client):
-    """Then the index can be deleted, but not the table. The build is slow enough to be seen because a client goes on asking."""
+def test_a_table_is_active_again_while_its_new_index_is_filled(own_server):
+    """Then the index can be deleted, but not the table."""
+    server = own_server(args=["--dev"])
+    client = server.client()
     table = create(client, indexes=())
     tables.put_many(client, table, [item(f"p{number:05}", "g", number) for number in range(10_000)])
-    stop = threading.Event()
-
-    def ask():
-        while not stop.is_set():
-            client.get_item(TableName=table, Key={"pk": {"S": "p00000"}})
+    hold_builds(server)
 
     def phase():
         described = client.describe_table(TableName=table)["Table"]
         [index] = described["GlobalSecondaryIndexes"]
         return described["TableStatus"], index["IndexStatus"], index.get("Backfilling")
 
-    asking = threading.Thread(target=ask)
-    asking.start()
-    try:
-        client.update_table(
-            TableName=table, AttributeDefinitions=GROUP_DEFINITIONS, GlobalSecondaryIndexUpdates=[{"Create": GROUP_INDEX}]
-        )
-        wait_until(lambda: phase() == ("ACTIVE", "CREATING", True), "the index is being filled")
-        code, message, *_ = refusal(lambda: query(client, table, "g"))
-        assert (code, message) == ("ValidationException", "Cannot read from backfilling global secondary index: by-group")
-        assert refusal(client.delete_table, TableName=table)[0] == "ResourceInUseException"
-        client.update_table(TableName=table, GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "by-group"}}])
-        wait_until(lambda: index_status(client, table) == {}, "the index is gone")
-    finally:
-        stop.set()
-        asking.join()
+    client.update_table(
+        TableName=table, AttributeDefinitions=GROUP_DEFINITIONS, GlobalSecondaryIndexUpdates=[{"Create": GROUP_INDEX}]
+    )
+    wait_until(lambda: phase() == ("ACTIVE", "CREATING", True), "the index is being filled")
+    code, message, *_ = refusal(lambda: query(client, table, "g"))
+    assert (code, message) == ("ValidationException", "Cannot read from backfilling global secondary index: by-group")
+    assert refusal(client.delete_table, TableName=table)[0] == "ResourceInUseException"
+    client.update_table(TableName=table, GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "by-group"}}])
+    wait_until(lambda: index_status(client, table) == {}, "the index is gone")
     client.delete_table(TableName=table)
 
 
@@ -205,20 +203,24 @@ def test_items_that_cannot_be_in_a_new_index_are_counted(own_server, tmp_path):
 
 
 def test_a_build_under_load_goes_on_after_a_kill(own_server, tmp_path):
-    """It takes a share of the time while clients ask, so that it is still under way when the process dies."""
-    server = own_server(data_dir=tmp_path / "data")
+    """It takes a share of the time while clients ask, so that it is usually still reading when the process dies."""
+    server = own_server(data_dir=tmp_path / "data", args=["--dev"])
     client = server.client()
     table = create(client, indexes=())
     tables.put_many(client, table, [item(f"p{number:05}", "g", number) for number in range(4000)])
+    hold_builds(server)
     client.update_table(
         TableName=table, AttributeDefinitions=GROUP_DEFINITIONS, GlobalSecondaryIndexUpdates=[{"Create": GROUP_INDEX}]
     )
 
     def underway():
         client.get_item(TableName=table, Key={"pk": {"S": "p00000"}})
-        return 0 < server.metric("stator_index_build_remaining_items") < 4000
+        return server.metric("stator_index_build_items_total") > 0 and server.metric("stator_index_build_remaining_items") < 4000
 
     wait_until(underway, "the build has begun")
+    # If this client stalls for 200 ms, the build reads all other items in one piece.
+    assert server.metric("stator_index_build_remaining_items") > 0 or server.metric("stator_index_build_items_total") == 4000
+    assert index_status(client, table) == {"by-group": "CREATING"}
     read = server.metric("stator_index_build_items_total")
     server.kill()
     server.start()
@@ -275,7 +277,7 @@ def test_a_cluster_keeps_its_indexes_while_leaders_die(own_cluster):
                 ExpressionAttributeValues={":g": {"S": "moved"}},
             )
     wait_until(lambda: len(scan_all(client, table, IndexName="by-group")) == 200, "every item has its entry")
-    assert keys(query(client, table, "moved")) == ["p7"]
+    wait_until(lambda: keys(query(client, table, "moved")) == ["p7"], "the entry has moved")
     cluster.restart(2)
     cluster.wait_until_whole()
     for number in cluster.numbers:

@@ -372,6 +372,8 @@ def test_deleting_the_first_table_leaves_the_replica(east, west, shared):
 
 def test_a_disassociated_replica_goes_on_alone(east, west, shared):
     east.put_item(TableName=shared, Item=item("both"))
+    # A removal waits only for the writes of the replica that leaves.
+    wait_until(lambda: items_of(west, shared), "the item arrives")
     west.meta.events.register("before-sign.dynamodb.UpdateTable", disassociating)  # older SDKs lack the member
     west.update_table(TableName=shared)
     wait_until(lambda: not replica_states(west, shared), "the west is independent")

@@ -204,7 +204,7 @@ def test_a_trigger_is_rewound_but_not_deleted(groups):
     groups.run("rewind", "songs", "g", "--to", "trim_horizon")
     groups.expect("abab")
     member = groups.member("latest")
-    wait_until(lambda: len(groups.run()) == 2, "a group has the same name")
+    wait_until(lambda: [group["members"] for group in groups.run()] == [1, 1], "a group of the same name has its member")
     assert "--kind" in groups.run("delete", "songs", "g", code=1)
     groups.run("delete", "songs", "g", "--kind", "group")
     assert member.wait(DEADLINE_S) == 0
