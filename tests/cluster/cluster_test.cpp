@@ -166,6 +166,7 @@ TEST_F(ClusterTest, AWipedNodeComesBackAsANewIncarnation) {
   ASSERT_TRUE(cluster_.all_ready());
   for (uint64_t i = 100; i < 200; ++i) ASSERT_TRUE(put({i % 3}, i, 1, "after"));
   // It counts again: with another node gone, it is half of every majority.
+  ASSERT_TRUE(eventually([&] { return cluster_[2].caught_up(); }));  // the leaders may still count its former replicas
   ASSERT_TRUE(eventually([&] { return cluster_[0].fully_replicated() && cluster_[1].fully_replicated(); }));
   cluster_.stop(0);
   for (uint64_t i = 200; i < 220; ++i) ASSERT_TRUE(put({1, 2}, i, 1, "without the first"));
@@ -207,21 +208,25 @@ TEST_F(ClusterTest, ABatchOfReadsThatNoMessageHoldsIsAnsweredInParts) {
   std::optional<size_t> leader;
   ASSERT_TRUE(eventually([&] { return (leader = cluster_.first_leader(0)).has_value(); }));
 
-  std::vector<int> found(kItems);
+  // An election may have made the chosen node the leader, which needs no message. Then the next node is asked.
   size_t answers = 0;
-  for (std::string rest = R"({"rows":{"ConsistentRead":true,"Keys":[)" + keys + "]}}"; rest != "{}"; ++answers) {
-    const NodeAnswer answer = call(cluster_[(*leader + 1) % 3], "BatchGetItem", R"({"RequestItems":)" + rest + "}");
-    ASSERT_TRUE(answer.ok) << answer.text;
-    api::json::Parser parser;
-    auto body = parser.parse(answer.text);
-    ASSERT_TRUE(body.ok());
-    const auto items = (*body)["Responses"]["rows"].get_array().value();
-    ASSERT_GT(items.size(), 0u) << "it would never end";
-    for (auto item : items) ++found.at(std::stoul(std::string(item["sk"]["N"].get_string().value())));
-    rest = simdjson::to_string((*body)["UnprocessedKeys"].value());
+  for (size_t node = *leader + 1; node <= *leader + 3 && answers <= 1; ++node) {
+    std::vector<int> found(kItems);
+    answers = 0;
+    for (std::string rest = R"({"rows":{"ConsistentRead":true,"Keys":[)" + keys + "]}}"; rest != "{}"; ++answers) {
+      const NodeAnswer answer = call(cluster_[node % 3], "BatchGetItem", R"({"RequestItems":)" + rest + "}");
+      ASSERT_TRUE(answer.ok) << answer.text;
+      api::json::Parser parser;
+      auto body = parser.parse(answer.text);
+      ASSERT_TRUE(body.ok());
+      const auto items = (*body)["Responses"]["rows"].get_array().value();
+      ASSERT_GT(items.size(), 0u) << "it would never end";
+      for (auto item : items) ++found.at(std::stoul(std::string(item["sk"]["N"].get_string().value())));
+      rest = simdjson::to_string((*body)["UnprocessedKeys"].value());
+    }
+    EXPECT_THAT(found, testing::Each(1));
   }
   EXPECT_GT(answers, 1u) << "one message held them all";
-  EXPECT_THAT(found, testing::Each(1));
 }
 
 // --- nodes that come and go ---

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -14,16 +13,15 @@
 #include <random>
 #include <thread>
 
+#include "monitoring/metrics.h"
 #include "tests/cluster/node_client.h"
 #include "tests/faulty_files/env_faulty.h"
+#include "tests/simulation/seeds.h"
 
 namespace stator::tests {
 namespace {
 
-uint64_t seed_of_run() {
-  const char* seed = std::getenv("STATOR_SEED");
-  return seed ? std::strtoull(seed, nullptr, 10) : 20261121;
-}
+uint64_t seed_of_run() { return simulation::Seeds::of_environment(1).first; }
 
 // What clients know: the newest acknowledged value of each row, and what was sent after it without an answer.
 class Ledger {

@@ -48,6 +48,11 @@ TEST(NodeDamage, ClientsSeeNoneOfItAndTheStoreIsGivenUp) {
   for (uint64_t item = 0; item < kItems; ++item)
     ASSERT_TRUE(call(cluster[0], "PutItem", put_json(item, item, text_of(item))).ok);
   ASSERT_TRUE(eventually([&] { return cluster[0].fully_replicated() && cluster[1].fully_replicated(); }));
+  // That allows a small lag, which the default reads below would show.
+  ASSERT_TRUE(eventually([&] {
+    const NodeAnswer counted = call(cluster[1], "Scan", R"({"TableName":"rows","Select":"COUNT"})");
+    return counted.text.find("\"Count\":" + std::to_string(kItems)) != std::string::npos;
+  }));
   cluster.stop(1);
   ASSERT_NO_FATAL_FAILURE(flip_bits(cluster.files(1)));
   ASSERT_NO_FATAL_FAILURE(cluster.start(1));

@@ -1,5 +1,6 @@
 // Goal: a node as a whole does what its parts promise together: tables come and go with their rows, restarts find everything,
 // several partitions answer as one table, and requests of many threads are each answered once.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -7,6 +8,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "monitoring/metrics.h"
 #include "storage/files/env_memory.h"
 #include "tests/cluster/node_client.h"
 
@@ -51,6 +53,7 @@ TEST_F(NodeTest, ADroppedTablesRowsDoNotComeBack) {
     EXPECT_EQ(run("GetItem", get_json(1, 1)).error, api::ErrorCode::kResourceNotFound);
     EXPECT_EQ(run("PutItem", put_json(1, 1, "late")).error, api::ErrorCode::kResourceNotFound);
   }
+  node_.reset();
   start();  // over the same files: nothing of the dropped tables is in the way
   EXPECT_EQ(run("ListTables", "{}").text, R"({"TableNames":[]})");
 }

@@ -225,7 +225,8 @@ class ReplicaSnapshotsTest : public testing::Test {
 TEST_F(ReplicaSnapshotsTest, AMemberCatchesUpWhileWritesAndReadsGoOn) {
   ASSERT_NO_FATAL_FAILURE(leave_behind());
   std::atomic<bool> over{false};
-  size_t reads = 0, moved = 0, written = 0;
+  std::atomic<size_t> reads{0}, written{0};
+  size_t moved = 0;
   std::thread reader([&] {
     for (; !over; ++reads) {
       const std::string found = group_[2].get("stays");
@@ -236,13 +237,12 @@ TEST_F(ReplicaSnapshotsTest, AMemberCatchesUpWhileWritesAndReadsGoOn) {
   std::thread writer([&] {
     for (; !over && written < 5'000; ++written) EXPECT_TRUE(group_.put("during", std::to_string(written)));
   });
+  EXPECT_TRUE(eventually([&] { return reads > 0 && written > 0; }));
   group_[2].cut_off = false;
   EXPECT_TRUE(eventually([&] { return group_[2].installs > 0; }));
   over = true;
   reader.join();
   writer.join();
-  EXPECT_GT(reads, 0u);
-  EXPECT_GT(written, 0u);
   ASSERT_TRUE(group_.put("after", "it"));
   expect_equal();
   EXPECT_EQ(group_[2].get("after"), "it");

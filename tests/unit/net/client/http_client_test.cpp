@@ -162,6 +162,7 @@ TEST(HttpClientTest, WhatLibcurlWouldReadOtherwiseIsNotSent) {
 
 TEST(HttpClientTest, OnlySilenceEndsACallThatMoves) {
   constexpr int kPieces = 8;
+  constexpr milliseconds kSilence(1'500);  // far above the pauses, which a stall prolongs
   const OneConnection server([](tcp::socket& socket) {
     read_head(socket);
     write(socket, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n");
@@ -176,9 +177,9 @@ TEST(HttpClientTest, OnlySilenceEndsACallThatMoves) {
   });
   HttpClient client(server.endpoint(), {}, 1000);
   const auto begun = std::chrono::steady_clock::now();
-  const auto reply = client.send("GET", "/a", {}, {}, milliseconds(500));
+  const auto reply = client.send("GET", "/a", {}, {}, kSilence);
   EXPECT_FALSE(reply);
-  EXPECT_GE(std::chrono::steady_clock::now() - begun, milliseconds(kPieces * 100 + 500));
+  EXPECT_GE(std::chrono::steady_clock::now() - begun, milliseconds(kPieces * 100) + kSilence);
 }
 
 }  // namespace

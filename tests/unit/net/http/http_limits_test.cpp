@@ -132,7 +132,7 @@ TEST_F(HttpLimitsTest, SlowBodiesEndAtTheirDeadline) {
 
 TEST_F(HttpLimitsTest, IdleConnectionsEndAtTheirDeadlineButRunningRequestsDoNot) {
   HttpLimits limits;
-  limits.idle_deadline = milliseconds(50);
+  limits.idle_deadline = milliseconds(500);  // `busy` has to send its request within this time
   start(limits);
   auto idle = client();
   auto busy = client();

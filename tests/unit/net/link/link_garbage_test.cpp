@@ -14,17 +14,17 @@ using testing::StartsWith;
 
 class LinkGarbage : public testing::Test {
  protected:
-  static LinkLimits limits() {
+  static LinkLimits limits(milliseconds timeout) {
     LinkLimits limits;
-    limits.handshake_deadline = milliseconds(300);
-    limits.idle_max = milliseconds(300);
+    limits.handshake_deadline = timeout;
+    limits.idle_max = timeout;
     limits.unauthenticated_max = 4;
     limits.incoming_max = 12;
     limits.serving_max = 8;
     limits.sweep_interval = milliseconds(5);
     return limits;
   }
-  LinkGarbage() : a_(1, limits()), b_(2) {}
+  explicit LinkGarbage(milliseconds timeout = seconds(10)) : a_(1, limits(timeout)), b_(2) {}
   void SetUp() override { connect(a_, b_); }
   // The two that were connected before notice nothing.
   void TearDown() override {
@@ -54,6 +54,12 @@ class LinkGarbage : public testing::Test {
   }
 
   TestNode a_, b_;
+};
+
+// Only tests that wait for a timeout get a short one. In the others, a stall would end a connection too early.
+class LinkGarbageTimeout : public LinkGarbage {
+ protected:
+  LinkGarbageTimeout() : LinkGarbage(milliseconds(300)) {}
 };
 
 TEST_F(LinkGarbage, OtherProtocolsAreClosed) {
@@ -86,7 +92,7 @@ TEST_F(LinkGarbage, AHugeLengthIsClosedUnread) {
   EXPECT_TRUE(eventually_true([&] { return garbage() == 2; }));
 }
 
-TEST_F(LinkGarbage, ASlowHelloIsClosed) {
+TEST_F(LinkGarbageTimeout, ASlowHelloIsClosed) {
   RawLink mute(a_.port());
   RawLink half(a_.port());
   half.send("STL");
@@ -108,7 +114,7 @@ TEST_F(LinkGarbage, ATruncatedFrameIsForgotten) {
   EXPECT_EQ(a_.requests, 0);
 }
 
-TEST_F(LinkGarbage, AnIdleConnectionForRequestsIsClosed) {
+TEST_F(LinkGarbageTimeout, AnIdleConnectionForRequestsIsClosed) {
   RawLink link = tool();
   ASSERT_TRUE(link.send(request(TestNode::kEcho, 1), "x"));
   ASSERT_EQ(link.read_frame()->body, "x");
@@ -180,7 +186,7 @@ TEST_F(LinkGarbage, TheSameConnectionTwiceIsRefused) {
   EXPECT_TRUE(first.closed());  // replaced
 }
 
-TEST_F(LinkGarbage, AnIncompleteSetOfConnectionsIsClosed) {
+TEST_F(LinkGarbageTimeout, AnIncompleteSetOfConnectionsIsClosed) {
   RawLink link(a_.port());
   ASSERT_EQ(shake_hands(link, identity_of(3), FrameClass::kData), kHello);
   EXPECT_TRUE(link.closed());

@@ -63,7 +63,9 @@ TEST(Link, EveryClassAndSizeArrives) {
 
 TEST(Link, ABurstGoesOutAtItsEndAndInOrder) {
   TestNode a(1), b(2);
-  connect(a, b);
+  // Only `a` dials, because its response to a hello could be counted after `b` is up.
+  a.link().set_peers({b.as_peer()});
+  ASSERT_TRUE(a.wait_up(b.id()));
   const uint64_t before = a.link().stats().frames_out[1];
   std::vector<std::string> expected;
   {
@@ -200,9 +202,15 @@ TEST(Link, ALargeRequestAndItsAnswerLetOthersPass) {
   const std::string large = body_of_size(20'000'000);
   CallResult large_result;
   std::vector<CallResult> small_results(50);
+  std::atomic<bool> large_was_first{false};
   // All are queued before the first is written.
   a.link().post([&] {
-    a.link().call(b.id(), TestNode::kHold, large, kLong, large_result.done());
+    LinkBurst burst;
+    LinkBurst::Use use(burst);
+    a.link().call(b.id(), TestNode::kHold, large, kLong, [&, done = large_result.done()](auto result) mutable {
+      large_was_first = !small_results.front().is_done();
+      done(std::move(result));
+    });
     for (int i = 0; i < 100; ++i) EXPECT_TRUE(a.link().send(b.id(), LinkClass::kData, 1, std::to_string(i)));
     for (CallResult& small : small_results)
       a.link().call(b.id(), TestNode::kHold, "small", kLong, small.done());
@@ -213,14 +221,14 @@ TEST(Link, ALargeRequestAndItsAnswerLetOthersPass) {
   // Answered in the order large, small ones; and all before the first byte is written.
   std::rotate(b.held.begin(), b.held.end() - 1, b.held.end());
   ASSERT_TRUE(b.held.front().first == large);
-  bool large_was_first = false;
-  b.link().post([&] { b.release(); });
-  for (CallResult& small : small_results) {
-    EXPECT_EQ(small.text(), "ok: small");
-    large_was_first |= large_result.is_done() && &small == &small_results.front();
-  }
-  EXPECT_FALSE(large_was_first);
+  b.link().post([&] {
+    LinkBurst burst;
+    LinkBurst::Use use(burst);
+    b.release();
+  });
+  for (CallResult& small : small_results) EXPECT_EQ(small.text(), "ok: small");
   const auto answer = large_result.wait();
+  EXPECT_FALSE(large_was_first);
   ASSERT_TRUE(answer.ok());
   EXPECT_TRUE(**answer == large);
 }
