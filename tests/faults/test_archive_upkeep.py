@@ -5,13 +5,14 @@ import json
 import os
 import re
 import shutil
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import unquote
 
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
-from harness import tables
+from harness import raw_http, tables
 from harness.archive_site import TABLE, Site, SiteInBucket, stator
 from harness.commands import run
 from harness.faulty_store import FaultyStore
@@ -150,6 +151,40 @@ def test_an_idle_table_is_copied_into_an_archive_that_was_started_again(own_serv
     wait_until(lambda: "new/a/archive.json" not in aws.objects and stored(aws, "base.json"), "the table is copied again")
     site.archived()
     assert archived_keys(MOCK_ARCHIVE) == ["a"]
+
+
+def test_a_timeline_is_retired_although_recovery_goes_off_and_on_during_a_visit(own_server, aws, tmp_path):
+    site = Site(own_server, tmp_path, args=["--archive", MOCK_ARCHIVE], interval=600).with_table()
+    site.recover()
+    assert site.restored() == ["a"]
+    site.server.stop()
+    held, released = threading.Event(), threading.Event()
+
+    def hold_progress(method, name):
+        if method == "PUT" and name.endswith("/progress.json"):
+            held.set()
+            released.wait()
+
+    def jobs(kind):
+        return [job for job in raw_http.request(site.server.admin_port, "GET", "/jobs", None, {}).json()["jobs"] if job["kind"] == kind]
+
+    aws.refuse = hold_progress
+    try:
+        site.start()  # For three intervals after a restart, timelines are marked as retired instead of being deleted.
+        wait_until(held.is_set, "the first visit stores its progress")
+        site.recover(on=False)
+        site.recover()
+        plans = jobs("backup_plan")[0]["steps"]
+        wait_until(lambda: jobs("backup_plan")[0]["steps"] > plans + 2, "the planner has seen the new timeline")
+        # A mark that is stored now refers to the previous progress, so the held write would void it.
+        wait_until(lambda: stored(aws, "retired.json") or not jobs("timeline_deletion"), "no mark is about to be stored")
+    finally:
+        released.set()
+    wait_until(lambda: stored(aws, "retired.json"), "the first timeline is marked")
+    assert site.restored() == ["a"]
+    site.recover(on=False)
+    wait_until(lambda: len(stored(aws, "retired.json")) == 2, "both timelines are marked")
+    assert "has no table" in run("restore", "--from", MOCK_ARCHIVE, "--table", TABLE).stdout
 
 
 @pytest.mark.parametrize("encrypted", ["off", "on"])
