@@ -100,21 +100,27 @@ def test_a_collection_that_is_too_large_to_be_read_splits_by_size(own_cluster):
 def test_queries_count_as_load_and_what_cannot_split_is_named(own_server):
     server = own_server(args=["--cores", "3", "--split-load", "2"])
     client = server.client()
-    queried, hot = (tables.create(client, sort_key=True, prefix="queried"), tables.create(client, sort_key=True, prefix="hot"))
+    queried, hot, queue = (tables.create(client, sort_key=True, prefix=prefix) for prefix in ("queried", "hot", "queue"))
     local = tables.create(client, sort_key=True, prefix="local", attributes=["st"], LocalSecondaryIndexes=[LOCAL])
     tables.put_many(client, queried, map(key_of, range(100)))
-    draw = random.Random(1)
+    draw, jobs = random.Random(1), map(key_of, itertools.count())
 
     def has_reacted():
         key = key_of(draw.randrange(100))
-        assert client.query(TableName=queried, **COLLECTION, ExclusiveStartKey=key)["Count"] == 99 - int(key["sk"]["S"])
+        assert client.query(TableName=queried, **COLLECTION, ExclusiveStartKey=key, Limit=5)["Count"] == min(5, 99 - int(key["sk"]["S"]))
         client.put_item(TableName=hot, Item=key_of(0))
         client.put_item(TableName=local, Item=key)
+        job = next(jobs)
+        client.put_item(TableName=queue, Item=job)
+        for _ in range(2):  # The polls are a third of the queue's work, which would be enough for one side of a cut.
+            assert client.query(TableName=queue, **COLLECTION, Limit=25, ConsistentRead=True)["Items"] == [job]
+        client.delete_item(TableName=queue, Key=job)
         problems = admin(server, "/problems")
-        return partition_counts(server)[queried] > 1 and all(f"table {name} is busy" in problems for name in (hot, local))
+        counts = partition_counts(server)
+        assert [counts[name] for name in (hot, local, queue)] == [1, 1, 1]
+        return counts[queried] > 1 and all(f"table {name} is busy" in problems for name in (hot, local, queue))
 
-    wait_until(has_reacted, "one table has split, and two are problems", interval=0.02)
-    assert [partition_counts(server)[name] for name in (hot, local)] == [1, 1]
+    wait_until(has_reacted, "one table has split, and three are problems", interval=0.02)
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
