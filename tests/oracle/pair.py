@@ -2,7 +2,7 @@
 
 import dataclasses
 
-from . import compare, known, values, wire
+from . import compare, known, request_parts, values, wire
 
 WRITES = {"PutItem", "UpdateItem", "DeleteItem", "BatchWriteItem", "CreateTable", "DeleteTable", "UpdateTable", "UpdateTimeToLive"}
 SETTLING = {"CreateTable", "DeleteTable", "UpdateTable"}
@@ -79,7 +79,7 @@ class Pair:
             raise AssertionError(f"numbers that are not written canonically: {strays} in the answer to {operation} {request}")
         left = compare.normal(operation, request, ours)
         right = self.ask_local(operation, request)
-        if operation == "UpdateItem" and isinstance(right, dict) and known.only_removes(request):
+        if operation == "UpdateItem" and isinstance(right, dict) and request_parts.only_removes(request):
             self._unmake(request)
         if operation in SETTLING:
             self.stator.settle(values.TABLE)

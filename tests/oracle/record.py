@@ -4,7 +4,7 @@
     cd tests && ../deploy/python -m oracle.record 4000 wrong      of the features (calls.Generator) only these
 
 Writes data/oracle/agreed.jsonl, a script of calls on one table a line, and data/oracle/known.jsonl, a difference a line. Prints the
-differences that are not known, each once, and the known ones that no call met.
+differences that are not known, each once, and the known ones that no call met. These keep the example that they have.
 """
 
 import json
@@ -13,7 +13,7 @@ import sys
 
 from harness.server import Server
 
-from . import compare, values
+from . import compare, known, values
 from .calls import Generator
 from .choices import Choices
 from .local import Local
@@ -97,6 +97,12 @@ def shape_of(outcome):
     return (outcome.operation, ",".join(sorted(outcome.request)), answer)
 
 
+def examples(differences, recorded, previous):
+    """The lines of known.jsonl. A difference that no seed met keeps its previous example, since some need a directed call."""
+    kept = {known.find(differences, *line["call"], line["ours"], line["local"], line["table"]): line for line in previous} | recorded
+    return [kept[one] for one in differences if one in kept]
+
+
 def write(path, lines):
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text("".join(json.dumps(line, ensure_ascii=False, separators=(",", ":")) + "\n" for line in lines), encoding="utf-8")
@@ -120,7 +126,8 @@ def main(seeds, features=FEATURES):
         print(f"not met: {one.operation}, {one.shape}: {one.ours}")
     scripts = recorder.chosen()
     write(DATA / "agreed.jsonl", scripts)
-    write(DATA / "known.jsonl", [recorder.known[one] for one in recorder.pair.differences if one in recorder.known])
+    previous = map(json.loads, (DATA / "known.jsonl").read_text(encoding="utf-8").splitlines())
+    write(DATA / "known.jsonl", examples(recorder.pair.differences, recorder.known, previous))
     count = sum(len(script["calls"]) for script in scripts)
     print(f"{recorder.pair.calls} calls; {count} recorded in {len(scripts)} scripts, {len(recorder.known)} known differences met, "
           f"{len(missed)} not, {len(recorder.unknown)} unknown")  # fmt: skip

@@ -2,7 +2,7 @@
 
 import pytest
 
-from . import compare, known
+from . import compare, known, known_responses
 from .calls import Generator, distorted
 from .choices import Choices
 from .table_calls import TableGenerator
@@ -84,7 +84,7 @@ def test_a_known_difference_is_one_operation_and_one_text():
 
 
 def test_capacity_may_differ_only_as_the_entry_says():
-    differs = known.DIFFERENCES["capacity of nothing read"]
+    differs = known_responses.DIFFERENCES["capacity of nothing read"]
 
     def page(units, scanned=0):
         return {"Count": 0, "Items": [], "ScannedCount": scanned, "ConsumedCapacity": {"CapacityUnits": units, "TableName": "oracle"}}

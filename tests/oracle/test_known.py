@@ -1,8 +1,8 @@
-"""Each rule of known.py excuses the difference that it describes, and no rule excuses a near miss. No server is needed."""
+"""Each rule of known_*.py excuses the difference that it describes, and no rule excuses a near miss. No server is needed."""
 
 import pytest
 
-from . import known, values
+from . import known, record, values
 
 RULES = known.load()
 A, B, ONE, TEN = {"S": "a"}, {"S": "b"}, {"N": "1"}, {"N": "10"}
@@ -75,6 +75,12 @@ def test_a_page_ends_only_at_the_inclusive_bound_in_its_direction(condition, ope
 @pytest.mark.parametrize("change", [query("") | {"FilterExpression": "n = :one"}, {"IndexName": "lsi"}, {"Limit": 3}])
 def test_other_pages_need_their_last_key(change):
     assert stops(query("AND sk = :one") | change) == [[], []]
+
+
+def test_a_null_entry_counts_as_absent():
+    legacy = {name: {"ComparisonOperator": "EQ", "AttributeValueList": [value]} for name, value in KEY.items()}
+    assert stops({"KeyConditions": legacy | {"s": None}}) == [[TEN], [TEN]]
+    assert excused("UpdateItem", update("REMOVE t", "ALL_NEW") | {"Key": KEY | {"s": None}}, {}, {"Attributes": KEY})
 
 
 def test_each_missing_key_costs_one_read():
@@ -152,12 +158,24 @@ def test_an_item_in_no_index_has_one_of_two_index_keys():
     assert not excused("PutItem", {"Item": KEY}, units(1), units(2))
 
 
-def test_an_unprojected_filter_excuses_only_the_items_of_a_global_index():
-    request = {"IndexName": "gsi", "FilterExpression": "attribute_exists(t)"}
+@pytest.mark.parametrize("index", ["gsi", "lsi"])
+def test_an_unprojected_filter_excuses_only_the_items_and_their_count(index):
+    request = {"IndexName": index, "FilterExpression": "attribute_exists(t)"}
     assert excused("Scan", request, page(1), page(1, KEY))
-    assert not excused("Scan", request | {"IndexName": "lsi"}, page(1), page(1, KEY))
+    assert excused("Scan", request | {"Select": "COUNT"}, {"Count": 0}, {"Count": 1})
+    assert excused("Scan", {"IndexName": index, "ScanFilter": {"t": {"ComparisonOperator": "NULL"}}}, page(1, KEY), page(1))
+    assert not excused("Scan", request | {"FilterExpression": "attribute_exists(s)"}, page(1), page(1, KEY))
     assert not excused("Scan", request, page(2), page(1, KEY))
     assert not excused("Scan", request, page(1) | {"Count": 1}, page(1, KEY))
+    assert not excused("Scan", request, {"Count": 0}, {"Count": 0, "Items": []})
+
+
+def test_a_filter_on_a_local_index_differs_only_in_a_scan_that_fetches_nothing():
+    request = {"IndexName": "lsi", "FilterExpression": "attribute_exists(t)"}
+    assert excused("Scan", request | {"ProjectionExpression": "pk, sk"}, page(0.5), page(1.5, KEY))
+    assert not excused("Query", request, page(1), page(1, KEY))
+    for fetch in ({"Select": "ALL_ATTRIBUTES"}, {"ProjectionExpression": "o"}, {"AttributesToGet": ["o"]}):
+        assert not excused("Scan", request | fetch, page(1), page(1, KEY))
 
 
 def described(operation, request, *descriptions):
@@ -199,6 +217,15 @@ def test_an_updated_table_differs_only_as_the_request_explains(change, ours, loc
     assert not described("UpdateTable", {PROTECTED: False}, ours, local)
 
 
+@pytest.mark.parametrize("change", [{THROUGHPUT: FIVE}, {"GlobalSecondaryIndexUpdates": [{"Update": {THROUGHPUT: FIVE}}]}])
+def test_only_an_on_demand_table_may_reject_throughput(change):
+    ours, local = [400, "ValidationException", ""], {"TableDescription": ON_DEMAND}
+    assert excused("UpdateTable", change, ours, local)
+    assert not excused("UpdateTable", change, ours, {"TableDescription": {THROUGHPUT: FIVE}})
+    assert not excused("UpdateTable", change | {"BillingMode": "PROVISIONED"}, ours, local)
+    assert not excused("UpdateTable", {PROTECTED: True}, ours, local)
+
+
 def test_a_deleted_table_lacks_only_keys_and_indexes():
     local = {"KeySchema": TABLE["KeySchema"]} | indexed()
     assert described("DeleteTable", {}, {}, local)
@@ -231,7 +258,8 @@ NEAR_MISSES = {
     "members of a set": (update("DELETE s :set"), update("DELETE ss :set SET s = :a")),
     "throughput beside": ({"BillingMode": "PAY_PER_REQUEST", THROUGHPUT: FIVE}, {"BillingMode": "PROVISIONED"}),
     "a change of the table's class": ({"TableClass": "STANDARD"}, {"TableClass": "GOLD"}),
-    "the throughput that": ({"GlobalSecondaryIndexUpdates": [{"Update": {}}]}, {"GlobalSecondaryIndexUpdates": [{"Delete": {}}]}),
+    "an invalid TableClass": ({"TableClass": "GOLD"}, {"TableClass": "STANDARD"}),
+    "an empty Global": ({"GlobalSecondaryIndexUpdates": []}, {"GlobalSecondaryIndexUpdates": [{"Delete": {}}]}),
     "time to live": ({"TimeToLiveSpecification": {"Enabled": False}}, {"TimeToLiveSpecification": {"Enabled": True}}),
 }
 # A DeleteTable request does not show whether the table is protected.
@@ -249,3 +277,11 @@ def test_a_request_that_only_one_server_accepts_has_the_shape_of_its_rule(shape)
     ours, local = ({} if text == "accepted" else [400, "ValidationException", text] for text in (rule.ours, rule.local))
     assert excused(rule.operation, request, ours, local)
     assert not excused(rule.operation, request | change, ours, local)
+
+
+def test_a_recording_keeps_the_examples_that_no_seed_replaces():
+    old = {"table": None, "call": ["DeleteItem", {}], "ours": {}, "local": units(1)}
+    new, unknown = old | {"table": TABLE}, old | {"local": units(2)}
+    rule = known.find(RULES, "DeleteItem", {}, {}, units(1))
+    assert record.examples(RULES, {}, [old, unknown]) == [old]
+    assert record.examples(RULES, {rule: new}, [old]) == [new]
