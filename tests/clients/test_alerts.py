@@ -94,18 +94,32 @@ def wait_for_alerts(prometheus, *alerts):
     prometheus.wait_until(lambda: set(alerts) - fired(prometheus), set(), "what has not fired")
 
 
+def had_sync_above(prometheus, seconds):
+    """Whether any node has counted one. `seconds` is the bound of a bucket."""
+    syncs = "stator_log_fsync_duration_seconds"
+    counts = prometheus.samples(f'max_over_time(({syncs}_count - ignoring (le) {syncs}_bucket{{le="{seconds}"}})[10m:1s])')
+    assert counts, f"no bucket ends at {seconds}"
+    return any(count > 0 for _, count in counts)
+
+
 def check_healthy_cluster(prometheus, cluster):
     prometheus.wait_until(lambda: queries_without_data(prometheus), [], "the list of queries without data")
     prometheus.wait_for(f"count_over_time(up[1h]) > bool {LONGEST_WAIT_S}", {"1": 1, "2": 1, "3": 1})
     assert {rule["health"] for group in prometheus.get("/api/v1/rules")["groups"] for rule in group["rules"]} == {"ok"}
+    alerts = {alert for alert, _ in fired(prometheus)}  # These are read first, so that the causes below are no older.
     # The machine that runs the test need not be healthy: its disk may be slow or nearly full, and a scrape may take over a second.
     disk = shutil.disk_usage(cluster.data_dir)
     true_anyway = {"StatorDiskSpaceLow"} if disk.free - 2**30 < disk.total / 10 else set()
     if prometheus.samples("min_over_time(up[1h]) == 0"):
         true_anyway |= {"StatorNodeDown", "StatorMajorityLost", "StatorSlowSync", "StatorHighLatency"}
+    if had_sync_above(prometheus, 0.25):
+        true_anyway |= {"StatorSlowSync", "StatorHighLatency"}
+    disk_was_blamed = prometheus.samples('max_over_time(stator_node_impaired{cause=~"disk_slow|disk_hung"}[1h]) > 0')
+    if disk_was_blamed and had_sync_above(prometheus, 0.05):
+        true_anyway.add("StatorNodeImpaired")
     # Prometheus takes five seconds to discover its targets, which is all the time that this rule now waits.
     assert not prometheus.samples('ALERTS{alertname="StatorTargetsMissing"}')
-    assert {alert for alert, _ in fired(prometheus)} - true_anyway - {"StatorTargetsMissing"} == set()
+    assert alerts - true_anyway - {"StatorTargetsMissing"} == set()
 
 
 def test_only_real_faults_fire_alerts(own_cluster, tmp_path):

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 from harness import tables
 from harness.access import Access, allow
+from harness.files import replace_text
 from harness.mock_aws import MockAws, error
 from harness.server import BINARY
 from harness.waiting import DEADLINE_S, wait_until
@@ -144,7 +145,7 @@ def test_the_server_renews_its_keys_with_the_current_token(aws, own_server, tmp_
 
     wait_until(fails, "the keys expire", interval=1)
     aws.key_seconds = 3600
-    token.write_text("second+/=")
+    replace_text(token, "second+/=")
     wait_until(lambda: aws.signers[-1] == f"web-{len(aws.assumed)}", "the server has new keys")
     assert [aws.assumed[at][1]["WebIdentityToken"] for at in (0, -1)] == ["first", "second+/="]
 

@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
@@ -151,12 +152,15 @@ def test_a_killed_leader_is_seen_to_be_replaced(console, own_cluster):
     cluster.wait_until_whole()
     leader = cluster.leader_of(table)
     survivor, other = (number for number in (1, 2, 3) if number != leader)
-    client = cluster.client(other)
-    console.open(f"http://127.0.0.1:{cluster.node(survivor)['admin_port']}")
+    for number in (survivor, other):  # Otherwise the balancer could move the leadership to one of them before the kill.
+        cluster.run("drain", number)
+    client, address = cluster.client(other), f"http://127.0.0.1:{cluster.node(survivor)['admin_port']}"
+    console.open(address)
     row = console.card("Partitions").get_by_role("row").filter(has_text=table)
     expect(row).to_contain_text(f"Node {leader}")
     expect(row).to_contain_text("0 entries")  # the leader was asked
     expect(console.card("Recent events")).to_contain_text("started recording")
+    samples = f"{address}/console/history?since={int(time.time() * 1000)}"
 
     def shows_requests():
         # The rate covers only six seconds, so a page that polls slowly can miss a single burst.
@@ -166,6 +170,8 @@ def test_a_killed_leader_is_seen_to_be_replaced(console, own_cluster):
 
     wait_until(shows_requests, "the node's requests are shown", interval=2)
 
+    # Events are differences between samples.
+    wait_until(lambda: console.page.request.get(samples).json()["samples"], "a sample has the leader")
     cluster.kill(leader)
     expect(console.page.get_by_role("list", name="Problems")).to_contain_text(f"Node {leader} is unreachable")
     expect(row).to_contain_text(re.compile(f"Replica missingNode [{survivor}{other}]"))
@@ -175,6 +181,8 @@ def test_a_killed_leader_is_seen_to_be_replaced(console, own_cluster):
     console.follow("Tables")
     expect(console.page.get_by_role("row").filter(has_text=table)).to_contain_text("Unavailable")
     cluster.restart(leader, other)
+    for number in (survivor, other):
+        cluster.run("undrain", number)
     expect(console.page.locator("#health")).to_have_text("Healthy")
 
 

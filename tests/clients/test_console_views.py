@@ -243,6 +243,13 @@ def test_common_attributes_and_failures_are_within_reach(console, own_server):
     console.open(f"http://127.0.0.1:{server.admin_port}", f"tables/{table}")
     expect(console.card("Items").locator("th").nth(2)).to_have_text("title")
     console.open(f"http://127.0.0.1:{server.admin_port}", "requests")
+
+    def lists_are_filled():
+        client.get_item(TableName=table, Key={"pk": {"S": "0"}})  # Requests before the server's first sample are not listed.
+        return row(console, "Last 15 minutes, by operation", "GetItem").count()
+
+    # The lists above the failures grow when their rows arrive, which could push the failures out of view again.
+    wait_until(lists_are_filled, "the last request is listed", interval=0.2)
     console.press("Go to failures")
     expect(console.card("Slow and failed requests")).to_be_in_viewport()
 

@@ -12,6 +12,7 @@ import pytest
 from harness import raw_http, tables
 from harness.access import Access, allow, deny
 from harness.groups import earlier_member
+from harness.mock_http import MockHttpServer
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import DEADLINE_S, wait_until
 from harness.wall_clock import WallClock
@@ -280,7 +281,7 @@ def before_each_transaction(port, action):
             self.end_headers()
             self.wfile.write(answer.body)
 
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Forwarder) as forwarder:
+    with MockHttpServer(("127.0.0.1", 0), Forwarder) as forwarder:
         threading.Thread(target=forwarder.serve_forever).start()
         try:
             yield f"http://127.0.0.1:{forwarder.server_port}"

@@ -10,6 +10,7 @@ import types
 
 import pytest
 from harness import tables
+from harness.mock_http import MockHttpServer
 from harness.server import BINARY
 from harness.waiting import DEADLINE_S
 
@@ -271,7 +272,7 @@ def test_it_outlasts_throttling_and_failovers_and_resends_only_what_is_unprocess
         def log_message(self, *_):
             pass
 
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Flaky) as flaky:
+    with MockHttpServer(("127.0.0.1", 0), Flaky) as flaky:
         threading.Thread(target=flaky.serve_forever, daemon=True).start()
         text = "id,n\n" + "".join(f"k,{number}\n" for number in range(60))
         done = run("-", "-t", "orders", "--key", "id", "--sort-key", "n", text=text.encode(),

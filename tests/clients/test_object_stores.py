@@ -12,6 +12,7 @@ from urllib.parse import parse_qs, quote_plus, unquote, urlsplit
 import pytest
 from harness import tables
 from harness.bulk_put import BulkPut
+from harness.mock_http import MockHttpServer
 from harness.waiting import wait_until
 
 ROWS = "pk,n\n" + "".join(f"k{number:03},{number}\n" for number in range(100))
@@ -87,7 +88,7 @@ def store():
         def log_message(self, *_):
             pass
 
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as listener:
+    with MockHttpServer(("127.0.0.1", 0), Handler) as listener:
         # libcurl itself resolves localhost and all names below it to the loopback address.
         state.endpoint = f"http://localhost:{listener.server_port}"
         threading.Thread(target=listener.serve_forever, daemon=True).start()

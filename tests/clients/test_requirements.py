@@ -177,6 +177,8 @@ def test_a_rolling_restart_switches_auth_on_and_off(own_cluster):
     problems = cluster.run("status", "--check", code=1).stdout
     assert "node 3 serves with auth off" in problems and "node 1 serves" not in problems
     cluster.rolling_restart()
+    assert "weak_protections" not in {problem["kind"] for problem in cluster.status()["problem_details"]}
+    # The check also fails while a leadership returns to a restarted node.
     wait_until(lambda: cluster.run("status", "--check", code=None).returncode == 0, lambda: cluster.run("status").stdout)
     assert tables.refusal(cluster.client(3).list_tables)[0] == STRANGER
     cluster.stop()

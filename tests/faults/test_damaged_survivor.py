@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 from harness import counted_writes
+from harness.cluster import wait_until_applied
 from harness.file_damage import garble, names
 from harness.repair import RECENT_CHANGES, STREAM_RECORDS, losses
 from harness.request_timeout import short_request_timeout  # noqa: F401
@@ -19,12 +20,14 @@ def survivor(own_cluster):
     """A cluster whose last node was killed, and its table. The early writes were followed by a clean stop."""
     cluster = own_cluster(args=["--encrypt-data", "on"])
     table = counted_writes.create(cluster.client(attempts=8), cluster.node(1)["port"], BODY_BYTES)
-    counted_writes.count(cluster.node(SURVIVOR)["port"], table, EARLY_WRITES)
+    counted_writes.count_exactly(cluster.node(SURVIVOR)["port"], table, 0, EARLY_WRITES)
     cluster.wait_until_whole()
     cluster.restart(SURVIVOR)
-    counted_writes.count(cluster.node(SURVIVOR)["port"], table, LATE_WRITES)
+    counted_writes.count_exactly(cluster.node(SURVIVOR)["port"], table, EARLY_WRITES, LATE_WRITES)
     written = counted_writes.counter(cluster.client(SURVIVOR, attempts=8), table)
+    assert written == EARLY_WRITES + LATE_WRITES
     cluster.wait_until_whole()
+    wait_until_applied(cluster, SURVIVOR, table)
     cluster.kill(*cluster.numbers)
     for number in set(cluster.numbers) - {SURVIVOR}:
         shutil.rmtree(cluster.node_folder(number))
@@ -41,9 +44,9 @@ def recover(cluster, table, damaged):
     return losses(report)[table]
 
 
-def counts_on_each_node(cluster, table):
+def counts_on_each_node(cluster, table, count):
     """After one more write. The new nodes have what the survivor has."""
-    counted_writes.count(cluster.node(1)["port"], table, 1)
+    counted_writes.count_exactly(cluster.node(1)["port"], table, count, 1)
     first, *others = (
         counted_writes.streamed_counts(cluster.client(number, attempts=8), cluster.streams(number, attempts=8), table)
         for number in cluster.numbers
@@ -58,7 +61,7 @@ def test_a_damaged_stream_file_moves_the_beginning_of_the_stream(survivor):
     garble(oldest, oldest.stat().st_size // 4, 1000)
     assert recover(cluster, table, oldest) == {STREAM_RECORDS}
     assert counted_writes.counter(cluster.client(SURVIVOR, attempts=8), table) == written
-    counts = counts_on_each_node(cluster, table)
+    counts = counts_on_each_node(cluster, table, written)
     assert 0 < counts[0] <= EARLY_WRITES and counts == list(range(counts[0], written + 2))
 
 
@@ -71,5 +74,5 @@ def test_a_damaged_tail_of_the_raft_log_loses_at_most_recent_changes(survivor):
     left = counted_writes.counter(cluster.client(SURVIVOR, attempts=8), table)
     assert lost <= {RECENT_CHANGES, STREAM_RECORDS}
     assert EARLY_WRITES <= left <= written and (left == written or RECENT_CHANGES in lost)
-    counts = counts_on_each_node(cluster, table)
+    counts = counts_on_each_node(cluster, table, left)
     assert counts == list(range(counts[0], left + 2)) and (counts[0] == 0 or STREAM_RECORDS in lost)

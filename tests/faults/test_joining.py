@@ -157,7 +157,7 @@ def test_a_node_on_an_old_copy_of_its_folder_is_rebuilt(own_nodes, tmp_path):
     nodes.terminate(3)
     snapshot = shutil.copytree(nodes.places[2].folder, tmp_path / "snapshot")
     nodes.restart(3)
-    client = nodes.client()
+    client = nodes.client(attempts=8)  # Node 2 may be the leader.
     nodes.pause(2)  # The copy is recognized as old only if node 3 has acknowledged a write since.
     client.put_item(TableName=table, Item=ITEM)
     nodes.resume(2)

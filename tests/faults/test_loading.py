@@ -15,6 +15,7 @@ from harness import raw_http, tables
 from harness.access import Access, allow
 from harness.archive_site import TABLE, Site
 from harness.dev_routes import post
+from harness.mock_http import MockHttpServer
 from harness.request_samples import LOADED_ROWS, STORED_DEFINITION
 from harness.server import BINARY
 from harness.waiting import DEADLINE_S, wait_until
@@ -322,7 +323,7 @@ def bucket(files, held, released):
         def log_message(self, *_):
             pass
 
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as store:
+    with MockHttpServer(("127.0.0.1", 0), Handler) as store:
         threading.Thread(target=store.serve_forever, daemon=True).start()
         try:
             yield f"http://127.0.0.1:{store.server_port}"

@@ -13,8 +13,8 @@ import threading
 import boto3
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
-from harness import files, raw_http, tables
-from harness.cluster import FIRST_PORTS, partitions
+from harness import files, tables
+from harness.cluster import FIRST_PORTS, partitions, wait_until_applied
 from harness.nodes import Nodes, Place
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY, dynamodb_client
@@ -44,22 +44,6 @@ def lose(cluster, *numbers):
         cluster.kill(*running)
     for number in numbers:
         shutil.rmtree(cluster.node_folder(number))
-
-
-def wait_until_applied(cluster, survivor, table):
-    """A read cannot show this, since a replica that is behind forwards it. The lag in the status may be from before the writes."""
-
-    def applied(number):
-        status = raw_http.request(cluster.node(number)["admin_port"], "GET", "/cluster", None, {}).json()
-        return {one["id"]: one.get("applied", 0) for one in partitions(status, table) if number in one["replicas"]}
-
-    others = [applied(number) for number in set(cluster.numbers) - cluster.down - {survivor}]
-
-    def has_caught_up():
-        own = applied(survivor)
-        return own and all(index >= other.get(partition, 0) for partition, index in own.items() for other in others)
-
-    wait_until(has_caught_up, f"node {survivor} has applied the writes")
 
 
 def recover(cluster):

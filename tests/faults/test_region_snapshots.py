@@ -9,6 +9,7 @@ from harness import tables
 from harness.owned import ended_after
 from harness.regions import (
     EAST,
+    SOUTH,
     WEST,
     Region,
     add_replica,
@@ -25,11 +26,11 @@ from harness.waiting import wait_until
 
 
 class Pair:
-    """A table in both regions with the item 'gone', and a copy of the west's folder."""
+    """A table in both regions with the item 'gone', and a copy of the west's folder. `third` gets a replica and is stopped."""
 
-    def __init__(self, made, folder):
+    def __init__(self, made, folder, third=None):
         self.folder, self.copy = folder / "west", folder / "copy"
-        self.regions = [Region(EAST), Region(WEST, data_dir=self.folder)]
+        self.regions = [Region(EAST), Region(WEST, data_dir=self.folder)] + ([third] if third else [])
         made += self.regions
         for region in self.regions:
             region.start()
@@ -37,6 +38,11 @@ class Pair:
         self.table = tables.create(self.east)
         self.put(self.east, "gone")
         add_replica(self.east, self.table, WEST)
+        if third:
+            add_replica(self.east, self.table, third.name)
+            # Without a floor, the restarted west would send nothing until all regions have reported.
+            wait_until(self.regions[1].floor, "the west has a floor")
+            third.stop()
         self.regions[1].stop()
         shutil.copytree(self.folder, self.copy)
         self.regions[1].start()
@@ -79,16 +85,15 @@ def both(request, tmp_path):
         yield Pair(made, tmp_path)
 
 
-def test_a_copy_from_a_moment_ago_gets_back_what_it_lacks(both):
-    both.write_in_both()
-    both.put_copy_back()
-
-    def repaired():
-        if "outdated" in both.refusal():
-            pytest.skip("the machine was so slow that the copy has become too old")
-        return sorted(items_of(both.west, both.table)) == ["east", "west"]
-
-    wait_until(repaired, "the west has the writes again")
+def test_a_copy_from_a_moment_ago_gets_back_what_it_lacks(request, tmp_path):
+    """While the south is down, the floor cannot pass the copy, however long the writes take."""
+    with ended_after(request) as made:
+        south = Region(SOUTH, data_dir=tmp_path / "south")
+        both = Pair(made, tmp_path, south)
+        both.write_in_both()
+        both.put_copy_back()
+        south.start()
+        wait_until(lambda: sorted(items_of(both.west, both.table)) == ["east", "west"], "the west has the writes again")
 
 
 def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(both):

@@ -11,6 +11,7 @@ import re
 import signal
 import subprocess
 
+from harness import raw_http
 from harness.node_logs import NodeLogs
 from harness.ports import FIRST_PORTS
 from harness.server import BINARY, WATCHED, _status_bytes, dynamodb_client
@@ -196,6 +197,22 @@ class Cluster(NodeLogs):
 def partitions(status, table):
     """The partitions of one table in a status."""
     return [partition for one in status["tables"] if one["name"] == table for partition in one["partitions"]]
+
+
+def wait_until_applied(cluster, survivor, table):
+    """A read cannot show this, since a replica that is behind forwards it. The lag in the status may be from before the writes."""
+
+    def applied(number):
+        status = raw_http.request(cluster.node(number)["admin_port"], "GET", "/cluster", None, {}).json()
+        return {one["id"]: one.get("applied", 0) for one in partitions(status, table) if number in one["replicas"]}
+
+    others = [applied(number) for number in set(cluster.numbers) - cluster.down - {survivor}]
+
+    def has_caught_up():
+        own = applied(survivor)
+        return own and all(index >= other.get(partition, 0) for partition, index in own.items() for other in others)
+
+    wait_until(has_caught_up, f"node {survivor} has applied the writes")
 
 
 def has_only_background_problems(status):

@@ -10,11 +10,21 @@ STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 KEY = {"pk": {"S": "only"}}
 
 
+def write_once(port, operation, request):
+    """A write that timed out may have been applied. The condition of `request` has to fail after that."""
+
+    def is_applied():
+        response = raw_http.call(port, operation, request)
+        return response.status == 200 or b"ConditionalCheckFailedException" in response.body
+
+    wait_until(is_applied, "the item is written")
+
+
 def create(client, port, body_bytes):
     """A table with a stream, and the item with the count 0. Each record has the body twice."""
     table = tables.create(client, StreamSpecification=STREAM)
     request = {"TableName": table, "Item": KEY | {"n": {"N": "0"}, "body": {"S": "x" * body_bytes}}}
-    wait_until(lambda: raw_http.call(port, "PutItem", request).status == 200, "the item is written")
+    write_once(port, "PutItem", request | {"ConditionExpression": "attribute_not_exists(pk)"})
     return table
 
 
@@ -27,6 +37,13 @@ def try_to_count(port, table):
 def count(port, table, times):
     for _ in range(times):
         wait_until(lambda: try_to_count(port, table), "a write is acknowledged")
+
+
+def count_exactly(port, table, start, times):
+    """Raises the counter from `start`. Unlike in count(), a repeated write is not counted twice."""
+    request = {"TableName": table, "Key": KEY, "UpdateExpression": "ADD n :one", "ConditionExpression": "n = :before"}
+    for before in range(start, start + times):
+        write_once(port, "UpdateItem", request | {"ExpressionAttributeValues": {":one": {"N": "1"}, ":before": {"N": str(before)}}})
 
 
 def counter(client, table):

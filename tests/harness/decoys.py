@@ -10,6 +10,7 @@ import threading
 
 import pytest
 
+from harness.mock_http import MockHttpServer
 from harness.networks import steady_network
 from harness.server import BINARY
 
@@ -56,7 +57,7 @@ class Recorder(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Ipv6Server(http.server.ThreadingHTTPServer):
+class Ipv6Server(MockHttpServer):
     address_family = socket.AF_INET6
 
 
@@ -64,7 +65,7 @@ class Ipv6Server(http.server.ThreadingHTTPServer):
 def recorder(name, calls, folder=None, port=0, admin_port=None, notes_discovery=False, error=b"Refused", ipv6=False, instance=1):
     """Yields its URL. With `folder`, that looks like the data folder of this running server."""
     with contextlib.ExitStack() as stack:
-        server = Ipv6Server(("::1", port), Recorder) if ipv6 else http.server.ThreadingHTTPServer(("127.0.0.1", port), Recorder)
+        server = Ipv6Server(("::1", port), Recorder) if ipv6 else MockHttpServer(("127.0.0.1", port), Recorder)
         stack.enter_context(server)
         server.name, server.calls, server.error, server.instance = name, calls, error, instance
         server.admin_port, server.notes_discovery = admin_port or server.server_port, notes_discovery

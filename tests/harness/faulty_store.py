@@ -6,6 +6,8 @@ import http.server
 import threading
 import time
 
+from harness.mock_http import MockHttpServer
+
 ERROR = (
     "<?xml version='1.0'?><Error><Code>{}</Code><Message>on purpose</Message></Error>"
 )
@@ -96,7 +98,7 @@ class FaultyStore:
             def log_message(self, *_):
                 pass
 
-        self._server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self._server = MockHttpServer(("127.0.0.1", 0), Handler)
         self._server.daemon_threads = True
         self.endpoint = f"http://127.0.0.1:{self._server.server_port}"
         threading.Thread(target=self._server.serve_forever, daemon=True).start()

@@ -23,12 +23,15 @@ class Balancer:
     port: int
     admin_socket: pathlib.Path
 
-    def states(self) -> dict[int, str]:
-        """By node: UP, NOLB or DOWN, followed by a count while it changes."""
+    def ask(self, command: str) -> str:
         with socket.socket(socket.AF_UNIX) as connection:
             connection.connect(str(self.admin_socket))
-            connection.sendall(b"show stat -1 4 -1\n")
-            return {int(row["svname"]): row["status"] for row in csv.DictReader(connection.makefile())}
+            connection.sendall(command.encode() + b"\n")
+            return connection.makefile().read()
+
+    def states(self) -> dict[int, str]:
+        """By node: UP, NOLB or DOWN, followed by a count while it changes."""
+        return {int(row["svname"]): row["status"] for row in csv.DictReader(self.ask("show stat -1 4 -1").splitlines())}
 
     def wait_for(self, state: str, *numbers: int) -> None:
         wait_until(lambda: all(self.states()[number] == state for number in numbers), f"HAProxy shows {numbers} as {state}")

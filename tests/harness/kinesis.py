@@ -11,6 +11,8 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
+from harness.mock_http import MockHttpServer
+
 ARN = "arn:aws:kinesis:eu-west-1:000000000000:stream/changes"
 KEYS = {"AWS_ACCESS_KEY_ID": "kinesis-user", "AWS_SECRET_ACCESS_KEY": "kinesis-secret"}
 TARGET = "Kinesis_20131202.PutRecords"
@@ -54,7 +56,7 @@ class Kinesis:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server = MockHttpServer(("127.0.0.1", 0), Handler)
         self.server.daemon_threads = True
         self.url = f"http://127.0.0.1:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()

@@ -8,6 +8,8 @@ import re
 import threading
 from urllib.parse import parse_qsl, unquote, urlsplit
 
+from harness.mock_http import MockHttpServer
+
 
 def error(status, code):
     return status, f"<Error><Code>{code}</Code></Error>".encode()
@@ -47,7 +49,7 @@ class MockAws:
             def log_message(self, *_):
                 pass
 
-        self._listener = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self._listener = MockHttpServer(("127.0.0.1", 0), Handler)
         self.endpoint = f"http://127.0.0.1:{self._listener.server_port}"
         threading.Thread(target=self._listener.serve_forever, args=(0.02,), daemon=True).start()
 

@@ -7,6 +7,7 @@ import threading
 import time
 
 from harness import raw_http
+from harness.mock_http import MockHttpServer
 
 
 class Refusal(Exception):
@@ -62,8 +63,7 @@ class ServiceProxy:
             def log_message(self, *_):
                 pass
 
-        self._http = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self._http.socket.listen(128)
+        self._http = MockHttpServer(("127.0.0.1", 0), Handler)
         self.endpoint = f"http://127.0.0.1:{self._http.server_port}"
         threading.Thread(target=self._http.serve_forever, args=(0.02,), daemon=True).start()
 

@@ -4,6 +4,8 @@ import http.server
 import json
 import threading
 
+from harness.mock_http import MockHttpServer
+
 
 def names(records):
     return [record["dynamodb"]["Keys"]["pk"]["S"] for record in records]
@@ -28,7 +30,7 @@ class Webhook:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server = MockHttpServer(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server.server_port}/2015-03-31/functions/function/invocations"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
