@@ -33,8 +33,10 @@ void ReplicaManager::check_local_splits() {
   const os::MutexLock lock(reconcile_mutex_);
   const ClusterView::StatePtr state = view_.state();
   if (!state || view_.stopping) return;
-  const cluster::LoadReports reports = view_.loads.all();
-  std::vector<cluster::SplitPartition> needed = cluster::needed_splits(*state, {*state, reports}, view_.split_policy);
+  cluster::Sight sight;
+  sight.loads = view_.loads.all();
+  sight.split_policy = view_.split_policy;
+  std::vector<cluster::SplitPartition> needed = cluster::needed_splits(*state, {*state, sight.loads}, sight);
   if (!parts_.router.expects_splits()) {
     // Splitting begins with the next step, when the calls that the router has not kept are over.
     if (!needed.empty()) parts_.router.expect_splits();

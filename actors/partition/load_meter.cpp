@@ -1,7 +1,8 @@
-// What each kind of request costs, and which key stands for it.
+// What each kind of request costs, and which keys stand for it.
 #include "actors/partition/load_meter.h"
 
 #include <algorithm>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -12,21 +13,19 @@
 namespace stator::actors {
 namespace {
 
-// A key before which the partition could split (cluster/load/load_cuts.h). `choice` selects one of a batch's keys.
-std::string_view sampled_key(const PartitionCall& call, const api::PageAnswer* page, uint64_t choice) {
-  if (page != nullptr && page->stopped) return page->last_key;
+// `choice` selects one of a batch's keys.
+cluster::LoadSample sample_of_call(const PartitionCall& call, const api::PageAnswer* page, uint64_t choice) {
   if (const auto* part = std::get_if<cluster::PagePart>(&call.part)) {
-    const std::string_view from = part->range.from;
-    const std::string_view hash = from.substr(0, model::kHashSize);
-    if (hash.size() < model::kHashSize || part->range.to.empty() || part->range.to > model::prefix_end(hash)) return {};
-    // A page that continues another begins at an item's key followed by a zero byte.
-    return from.substr(0, std::max(from.find_last_not_of('\0') + 1, model::kHashSize));
+    if (page == nullptr || !page->stopped) return cluster::page_sample(part->range, /*forward=*/true, {});
+    const bool forward = static_cast<const api::PageOperation&>(call.operation()).forward(*call.request);
+    return cluster::page_sample(part->range, forward, page->last_key);
   }
-  if (call.keys.empty()) return {};
+  if (call.keys.empty()) return {{}, model::KeyRange{}};
   const std::string_view key = call.keys[choice % call.keys.size()];
   using Task = api::PartitionTask;
-  const bool of_item = call.task() == Task::kItems || call.task() == Task::kIndexWrite || call.is_step();
-  return of_item ? key : key.substr(0, model::kHashSize);
+  if (call.task() == Task::kItems || call.task() == Task::kIndexWrite || call.is_step()) return {std::string(key)};
+  const std::string hash(key.substr(0, model::kHashSize));
+  return {hash, model::KeyRange{hash, model::prefix_end(hash)}};
 }
 
 double read_units_of(const api::Answer& response) {
@@ -79,7 +78,7 @@ void LoadMeter::count(Kind kind, uint64_t items, uint64_t micros, const Partitio
   if (before / interval == end) return;
   const os::MutexLock lock(mutex_);
   for (uint64_t number = before / interval; number < end && samples_.size() < cluster::kLoadSamplesMax; ++number)
-    samples_.emplace_back(sampled_key(call, page, number));
+    samples_.push_back(sample_of_call(call, page, number));
 }
 
 cluster::LoadWindow LoadMeter::take_window(double seconds) {
@@ -93,7 +92,7 @@ cluster::LoadWindow LoadMeter::take_window(double seconds) {
           .write_limit_share = rate(write_half_units_, 2.0 * cluster::kPartitionWriteUnits)};
 }
 
-std::vector<std::string> LoadMeter::take_samples() {
+std::vector<cluster::LoadSample> LoadMeter::take_samples() {
   const os::MutexLock lock(mutex_);
   return std::exchange(samples_, {});
 }

@@ -5,7 +5,6 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "actors/partition/partition_call.h"
@@ -27,7 +26,7 @@ class LoadMeter {
 
   // Returns what was counted since the last call, which was so many seconds ago.
   cluster::LoadWindow take_window(double seconds);
-  std::vector<std::string> take_samples();
+  std::vector<cluster::LoadSample> take_samples();
   // Samples one key for each so many nominal microseconds of work, or none if that is 0.
   void set_sample_interval(uint64_t micros) { sample_interval_.store(micros, std::memory_order_relaxed); }
 
@@ -43,7 +42,7 @@ class LoadMeter {
   std::atomic<uint64_t> sample_interval_{0};
   std::atomic<uint64_t> sampled_micros_{0};
   os::Mutex mutex_;
-  std::vector<std::string> samples_ GUARDED_BY(mutex_);  // at most cluster::kLoadSamplesMax
+  std::vector<cluster::LoadSample> samples_ GUARDED_BY(mutex_);  // at most cluster::kLoadSamplesMax
 };
 
 }  // namespace stator::actors

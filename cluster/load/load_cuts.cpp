@@ -2,8 +2,8 @@
 #include "cluster/load/load_cuts.h"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
+#include <cstdint>
 #include <string_view>
 #include <utility>
 
@@ -17,43 +17,96 @@ constexpr double kHalfShareMin = 0.2;
 // A cut between collections is preferred unless it misses the desired share by this much more.
 constexpr double kCollectionCutTolerance = 0.1;
 
-// Each half must get its share of all the work, and part of the work of both the oldest and the newest samples.
-bool divides_work(const std::deque<std::string>& samples, std::string_view at) {
-  const auto has_share = [&](size_t from, size_t count, double share) {
-    std::array<size_t, 2> sides{};
-    for (size_t i = from; i < from + count; ++i) sides.at(samples[i] < at ? 0 : 1) += samples[i].empty() ? 0 : 1;
-    return static_cast<double>(std::min(sides[0], sides[1])) >= share * static_cast<double>(count);
-  };
-  const size_t third = samples.size() / 3;
-  return has_share(0, samples.size(), kHalfShareMin) && has_share(0, third, kHalfShareMin / 2) &&
-         has_share(samples.size() - third, third, kHalfShareMin / 2);
+enum class CutSide : uint8_t { kLeft, kRight };
+
+std::string_view lower_end(const LoadSample& sample) { return sample.range ? sample.range->from : sample.key; }
+// Empty if the range has no end.
+std::string_view upper_end(const LoadSample& sample) { return sample.range ? sample.range->to : sample.key; }
+
+// A request that crosses the cut would go to both halves, so it relieves neither.
+bool is_only_on(CutSide side, const LoadSample& sample, std::string_view at) {
+  if (side == CutSide::kRight) return lower_end(sample) >= at;
+  return sample.range ? !sample.range->to.empty() && sample.range->to <= at : sample.key < at;
+}
+
+double share_only_on(CutSide side, std::span<const LoadSample> samples, std::string_view at) {
+  const auto count = std::ranges::count_if(samples, [&](const LoadSample& sample) { return is_only_on(side, sample, at); });
+  return static_cast<double>(count) / static_cast<double>(samples.size());
+}
+
+// Moves the cut into one side, as far as three quarters of that side's samples allow. REQUIRES: the side has a sample.
+std::string edge_of_work(CutSide side, std::span<const LoadSample> samples, std::string_view at) {
+  const bool left = side == CutSide::kLeft;
+  std::vector<std::string_view> ends;
+  for (const LoadSample& sample : samples) {
+    if (is_only_on(side, sample, at)) ends.push_back(left ? upper_end(sample) : lower_end(sample));
+  }
+  std::ranges::sort(ends);
+  const std::string_view edge = ends.at(left ? ends.size() - 1 - (ends.size() / 4) : ends.size() / 4);
+  const std::string_view hash = edge.substr(0, model::kHashSize);
+  if (at.size() > model::kHashSize && at.starts_with(hash)) return left ? std::string(edge) + '\0' : std::string(edge);
+  // Sort keys that advance within another collection never reach the cut.
+  return left ? std::min(model::prefix_end(hash), std::string(at)) : std::string(hash);
+}
+
+// The side must have its share of all the work, and part of both the oldest and the newest. Work that has moved toward the cut in
+// between, like the head of a queue, does not count: it will cross the cut and leave an empty partition behind.
+bool keeps_work(CutSide side, std::span<const LoadSample> samples, std::string_view at) {
+  const size_t third = (samples.size() + 2) / 3;
+  const auto oldest = samples.first(third);
+  return share_only_on(side, samples, at) >= kHalfShareMin && share_only_on(side, oldest, at) >= kHalfShareMin / 2 &&
+         share_only_on(side, samples.last(third), edge_of_work(side, oldest, at)) >= kHalfShareMin / 2;
+}
+
+// Half of each request that crosses the cut counts for the left side.
+double left_share_at(std::span<const LoadSample> samples, std::string_view at) {
+  return (1 + share_only_on(CutSide::kLeft, samples, at) - share_only_on(CutSide::kRight, samples, at)) / 2;
 }
 
 }  // namespace
 
-std::vector<LoadCut> find_load_cuts(const std::deque<std::string>& samples, bool within_collections) {
-  std::vector<std::string_view> sorted(samples.begin(), samples.end());
-  std::erase(sorted, std::string_view());
-  if (sorted.empty()) return {};
-  std::ranges::sort(sorted);
-  const auto count = static_cast<double>(sorted.size());
+LoadSample page_sample(model::KeyRange range, bool forward, std::string_view last_key) {
+  if (!last_key.empty()) {
+    if (forward) {
+      range.to = std::string(last_key) + '\0';
+    } else {
+      range.from = last_key;
+    }
+    return {std::string(last_key), std::move(range)};
+  }
+  const std::string hash = range.from.substr(0, model::kHashSize);
+  if (hash.size() < model::kHashSize || range.to.empty() || range.to > model::prefix_end(hash)) return {{}, std::move(range)};
+  // A page that continues another begins at an item's key followed by a zero byte.
+  std::string key = range.from.substr(0, std::max(range.from.find_last_not_of('\0') + 1, model::kHashSize));
+  return {std::move(key), std::move(range)};
+}
+
+std::vector<LoadCut> find_load_cuts(std::span<const LoadSample> samples, bool within_collections) {
+  std::vector<std::string_view> keys;
+  for (const LoadSample& sample : samples) {
+    if (!sample.key.empty()) keys.emplace_back(sample.key);
+  }
+  if (keys.empty()) return {};
+  std::ranges::sort(keys);
   std::vector<LoadCut> cuts;
   for (const double share : {1.0 / 2, 1.0 / 3}) {
     LoadCut best;
     double best_error = 1;
     const auto consider = [&](std::string_view at, double penalty) {
-      const double left = static_cast<double>(std::ranges::lower_bound(sorted, at) - sorted.begin()) / count;
+      const double left = left_share_at(samples, at);
       const double error = std::abs(left - share) + penalty;
-      if (error >= best_error || !divides_work(samples, at)) return;
+      if (error >= best_error || !keeps_work(CutSide::kLeft, samples, at) || !keeps_work(CutSide::kRight, samples, at)) return;
       best = {std::string(at), left};
       best_error = error;
     };
-    const std::string_view key = sorted[static_cast<size_t>(share * count)];
+    const auto next = std::partition_point(keys.begin() + 1, keys.end(),
+                                           [&](std::string_view at) { return left_share_at(samples, at) <= share; });
+    const std::string_view key = *(next - 1);
     consider(key.substr(0, model::kHashSize), 0);
     consider(model::prefix_end(key.substr(0, model::kHashSize)), 0);
     if (within_collections) {
       consider(key, kCollectionCutTolerance);
-      if (const auto next = std::ranges::upper_bound(sorted, key); next != sorted.end()) consider(*next, kCollectionCutTolerance);
+      if (next != keys.end()) consider(*next, kCollectionCutTolerance);
     }
     if (!best.at.empty()) cuts.push_back(std::move(best));
   }

@@ -1,19 +1,32 @@
 // Finds where a split would divide a partition's work. Pure.
 #pragma once
 
-#include <deque>
+#include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/wire/load_report.h"
+#include "model/key.h"
 
 namespace stator::cluster {
 
-// `samples` are requested keys, the oldest first, each of which stands for the same amount of work. An empty one is a request
-// that would go to both halves. The cuts are near a half and a third of the work, and between item collections if that is nearly
-// as good. There are none for a hot key, nor for keys that arrive in order, whose successors would all go to one half. REQUIRES:
-// no sample is an item's key followed by more bytes, because a cut there would part the item from its other rows.
-std::vector<LoadCut> find_load_cuts(const std::deque<std::string>& samples, bool within_collections);
+// A request that stands for a fixed amount of a replica's work.
+struct LoadSample {
+  // A key at which the request suggests a cut, or an empty string. It is never an item's key followed by more bytes, because a
+  // cut there would part the item from its other rows.
+  std::string key;
+  // The keys that the request covers, unless it only concerns the item at `key`.
+  std::optional<model::KeyRange> range = {};
+};
+
+// The sample of a page that was to read `range`. `last_key` is the item at which it stopped, or empty if it reached the end.
+LoadSample page_sample(model::KeyRange range, bool forward, std::string_view last_key);
+
+// `samples` are in the order of their arrival. The cuts are near a half and a third of the work, and between item collections if
+// that is nearly as good. There are none for a hot key, for pages that would cross them, or for keys that arrive in order.
+std::vector<LoadCut> find_load_cuts(std::span<const LoadSample> samples, bool within_collections);
 
 // The cut whose left share is closest to `share`. REQUIRES: !cuts.empty().
 const LoadCut& closest_cut(const std::vector<LoadCut>& cuts, double share);

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "cluster/load/load_cuts.h"
 #include "model/assert.h"
 
 namespace stator::cluster {
@@ -24,7 +23,7 @@ void update_load_average(double& average, double latest, size_t windows) {
   average += (latest - average) / static_cast<double>(std::min(windows, kAveragedWindows));
 }
 
-void LoadWatch::add(uint32_t range_epoch, ReplicaRole role, const LoadWindow& window, std::vector<std::string> keys) {
+void LoadWatch::add(uint32_t range_epoch, ReplicaRole role, const LoadWindow& window, std::vector<LoadSample> samples) {
   STATOR_ASSERT(window.seconds > 0, "a window takes time");
   if (range_epoch != load_.range_epoch || role != role_) {  // this window has work from before the change
     const WorkRate before = load_.work;
@@ -45,15 +44,15 @@ void LoadWatch::add(uint32_t range_epoch, ReplicaRole role, const LoadWindow& wi
     load_.sustained_items = static_cast<uint32_t>(std::min(item_rate(std::ranges::min(windows_, {}, item_rate)), 1e9));
     load_.at_partition_limit = limit_share() >= kAtLimitShare;
   }
-  std::ranges::move(keys, std::back_inserter(samples_));
-  while (samples_.size() > kLoadSamplesMax) samples_.pop_front();
+  std::ranges::move(samples, std::back_inserter(samples_));
+  if (samples_.size() > kLoadSamplesMax) samples_.erase(samples_.begin(), samples_.end() - kLoadSamplesMax);
 }
 
 uint64_t LoadWatch::look_for_cuts(bool within_collections) {
   if (measured_.total() == 0) return 0;
   if (samples_.size() >= (++sampled_windows_ > kAveragedWindows ? kRoughSamplesMin : kLoadSamplesMax / 2)) {
     load_.cuts = find_load_cuts(samples_, within_collections);
-    const auto without_key = static_cast<size_t>(std::ranges::count_if(samples_, &std::string::empty));
+    const auto without_key = static_cast<size_t>(std::ranges::count_if(samples_, &std::string::empty, &LoadSample::key));
     windows_without_cuts_ = load_.cuts.empty() && 2 * without_key < samples_.size() ? windows_without_cuts_ + 1 : 0;
   }
   // An odd interval is unlikely to fall in step with requests that repeat in a cycle.
@@ -66,7 +65,7 @@ std::string LoadWatch::busy_collection() const {
 }
 
 void LoadWatch::forget_cuts() {
-  samples_.clear();
+  samples_ = std::vector<LoadSample>();
   load_.cuts.clear();
   sampled_windows_ = windows_without_cuts_ = 0;
 }

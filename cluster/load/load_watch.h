@@ -4,10 +4,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <string>
 #include <vector>
 
+#include "cluster/load/load_cuts.h"
 #include "cluster/wire/load_report.h"
 
 namespace stator::cluster {
@@ -34,9 +34,9 @@ class LoadWatch {
   LoadWatch(model::PartitionId partition, uint32_t range_epoch, ReplicaRole role)
       : load_{partition, range_epoch, true}, role_(role) {}
 
-  // `keys` were sampled in that window. After a split or a change of the role, measuring starts again. The earlier work is
+  // `samples` are from that window. After a split or a change of the role, measuring starts again. The earlier work is
   // reported as provisional meanwhile, so that it does not seem to vanish before another replica reports it.
-  void add(uint32_t range_epoch, ReplicaRole role, const LoadWindow& window, std::vector<std::string> keys);
+  void add(uint32_t range_epoch, ReplicaRole role, const LoadWindow& window, std::vector<LoadSample> samples);
   // Updates the cuts. Returns after how many nominal microseconds of work the replica should sample each further key.
   uint64_t look_for_cuts(bool within_collections);
   // Frees the samples of a replica that is not busy.
@@ -57,7 +57,7 @@ class LoadWatch {
   ReplicaRole role_;
   WorkRate measured_;
   std::vector<LoadWindow> windows_;  // the oldest first
-  std::deque<std::string> samples_;  // the oldest first
+  std::vector<LoadSample> samples_;  // the oldest first
   size_t sampled_windows_ = 0;
   size_t windows_without_cuts_ = 0;
 };

@@ -21,7 +21,7 @@ struct PartitionWork {
   bool at_partition_limit = false;
   bool provisional = false;              // it is splitting, or a replica is still measuring it
   const ReplicaLoad* busiest = nullptr;  // its cuts are the partition's
-  bool cuts_allowed = true;              // none of them is within a collection that has to stay whole
+  bool cuts_allowed = true;              // each divides the partition, and no collection that has to stay whole
 
   bool can_split() const { return !provisional && cuts_allowed && !busiest->cuts.empty(); }
 };

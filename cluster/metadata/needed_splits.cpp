@@ -71,9 +71,28 @@ bool needs_more_cores(const PartitionWork& one, const LoadMap& loads) {
   return (1 + kLeaderWriteSurcharge) * one.writes * leader->cores_per_work >= kPartitionCoresMax;
 }
 
+// The highest bound among the causes for which the partition needs a split, or 0 if there is no cause.
+size_t bound_of_causes(const ClusterState& state, const LoadMap& loads, const SplitPolicy& policy, const PartitionWork& one,
+                       const model::Table& table) {
+  if (one.at_partition_limit && throughput_needs(state, table, policy).at_most > 1) return kThroughputPartitionsMax;
+  if (state.partitions_of(table.id).size() >= policy.partitions_max) return 0;
+  if (policy.items_per_second != 0 && one.sustained_items >= policy.items_per_second) return kThroughputPartitionsMax;
+  if (!policy.automatic || !needs_more_cores(one, loads)) return 0;
+  double cores = 0;
+  for (const auto& [id, node] : loads.nodes()) cores += node.cores;
+  return std::max(static_cast<size_t>(cores), kLoadPartitionsPerNode * state.nodes.size());
+}
+
 }  // namespace
 
-std::vector<SplitPartition> needed_splits(const ClusterState& state, const LoadMap& loads, const SplitPolicy& policy) {
+bool is_within_split_bound(const ClusterState& state, const Partition& partition, const Leadership* group,
+                           size_t partitions_max) {
+  if (group != nullptr && group->totals.items.bytes >= kLargePartitionBytes) return true;
+  return state.partitions_of(partition.table).size() < partitions_max;
+}
+
+std::vector<SplitPartition> needed_splits(const ClusterState& state, const LoadMap& loads, const Sight& sight) {
+  const SplitPolicy& policy = sight.split_policy;
   std::map<model::PartitionId, std::string> points;
   for (const model::Table* table : provisioned_tables(state, policy)) {
     const uint64_t count = std::min(throughput_needs(state, *table, policy).in_advance, kThroughputPartitionsMax);
@@ -89,10 +108,8 @@ std::vector<SplitPartition> needed_splits(const ClusterState& state, const LoadM
   for (const auto& [id, one] : loads.partitions()) {
     const model::Table* table = one.can_split() ? state.find(one.partition->table) : nullptr;
     if (table == nullptr || table->journal) continue;
-    const bool busy = (policy.items_per_second != 0 && one.sustained_items >= policy.items_per_second) ||
-                      (policy.automatic && needs_more_cores(one, loads));
-    const bool throttled = one.at_partition_limit && throughput_needs(state, *table, policy).at_most > 1;
-    if (throttled || (busy && state.partitions_of(table->id).size() < policy.partitions_max))
+    const size_t bound = bound_of_causes(state, loads, policy, one, *table);
+    if (bound != 0 && is_within_split_bound(state, *one.partition, sight.group(id), bound))
       points.emplace(id, closest_cut(one.busiest->cuts, 0.5).at);
   }
   std::vector<SplitPartition> splits;

@@ -4,16 +4,23 @@
 
 #include <vector>
 
-#include "cluster/load/split_policy.h"
 #include "cluster/log/metadata_command.h"
 #include "cluster/metadata/load_map.h"
+#include "cluster/metadata/rebalance.h"
 
 namespace stator::cluster {
 
-// A throttled table gets at most so many partitions in advance. It gets more when it uses them.
+// The bound of splits for a table's throughput, whether in advance or when it is used, and for an explicit --split-load.
 inline constexpr uint64_t kThroughputPartitionsMax = 256;
+// The bound of splits that spread load over nodes.
+inline constexpr size_t kLoadPartitionsPerNode = 4;
+inline constexpr uint64_t kLargePartitionBytes = 1'000'000'000;
 
-// At most one for each partition, and none for those that are splitting.
-std::vector<SplitPartition> needed_splits(const ClusterState& state, const LoadMap& loads, const SplitPolicy& policy);
+// A hot spot that keeps shifting would split a table without end. So once a table has `partitions_max` partitions, only its large
+// ones split for their load. `group` is the leader's last report, or null.
+bool is_within_split_bound(const ClusterState& state, const Partition& partition, const Leadership* group, size_t partitions_max);
+
+// At most one for each partition, and none for those that are splitting. Of `sight`, only the policy and the sizes are used.
+std::vector<SplitPartition> needed_splits(const ClusterState& state, const LoadMap& loads, const Sight& sight);
 
 }  // namespace stator::cluster

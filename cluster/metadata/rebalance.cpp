@@ -178,7 +178,7 @@ class Look {
       add(SplitPartition{id, seen->split_at});
       ++under_way;
     }
-    for (SplitPartition& split : needed_splits(state_, loads_, sight_.split_policy)) {
+    for (SplitPartition& split : needed_splits(state_, loads_, sight_)) {
       const Partition& partition = state_.partitions.at(split.partition);
       if (is_ready(partition) && under_way++ < kSplitsMax) add(std::move(split));
     }

@@ -9,6 +9,7 @@
 #include "cluster/load/load_cuts.h"
 #include "cluster/load/work_cost.h"
 #include "cluster/log/log_entry.h"
+#include "cluster/metadata/needed_splits.h"
 #include "model/assert.h"
 
 namespace stator::cluster {
@@ -165,8 +166,7 @@ bool may_split_for_load(const ClusterState& state, const Sight& sight, const Par
   const model::Table* table = state.find(partition.table);
   if (!sight.split_policy.automatic || state.active_version < kSplitFormatVersion || table == nullptr || table->journal)
     return false;
-  return sight.groups.at(partition.id).totals.items.bytes >= kLargePartitionBytes ||
-         state.partitions_of(partition.table).size() < kLoadPartitionsPerNode * state.nodes.size();
+  return is_within_split_bound(state, partition, sight.group(partition.id), kLoadPartitionsPerNode * state.nodes.size());
 }
 
 std::vector<MetadataCommand> spread_load(const LoadMap& loads, const SpreadRules& rules) { return Spreader(loads, rules).plan(); }

@@ -21,10 +21,6 @@ struct SpreadRules {
   std::function<bool(const Partition&)> may_split;
 };
 
-// A hot spot that keeps shifting would split a table without end. So a table has at most so many partitions for each node before
-// only its large ones split for their load.
-inline constexpr size_t kLoadPartitionsPerNode = 4;
-inline constexpr uint64_t kLargePartitionBytes = 1'000'000'000;
 // REQUIRES: the partition's leader has reported.
 bool may_split_for_load(const ClusterState& state, const Sight& sight, const Partition& partition);
 

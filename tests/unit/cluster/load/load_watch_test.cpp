@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include <cmath>
-#include <functional>
 #include <random>
 
 #include "cluster/load/load_cuts.h"
@@ -16,11 +15,17 @@ std::string sampled_item(uint64_t collection, uint64_t sort_key = 0) {
   return std::string(16, static_cast<char>(1 + collection)) + std::to_string(1'000'000 + sort_key);
 }
 
-std::vector<LoadCut> cuts_of(const std::function<std::string(uint64_t chance, uint64_t number)>& key, bool within = true) {
+// `request` takes a random number and the number of the sample, and returns an item's key or a LoadSample.
+std::vector<LoadCut> cuts_of(const auto& request, bool within = true) {
   std::mt19937_64 random(1);
-  std::deque<std::string> samples;
-  while (samples.size() < kLoadSamplesMax) samples.push_back(key(random(), samples.size()));
+  std::vector<LoadSample> samples;
+  while (samples.size() < kLoadSamplesMax) samples.push_back(LoadSample{request(random(), samples.size())});
   return find_load_cuts(samples, within);
+}
+
+model::KeyRange sampled_collection(uint64_t collection) {
+  const std::string hash = sampled_item(collection).substr(0, model::kHashSize);
+  return {hash, model::prefix_end(hash)};
 }
 
 TEST(LoadCuts, AreBetweenCollectionsNearAHalfAndAThird) {
@@ -49,7 +54,56 @@ TEST(LoadCuts, DoNotExistIfOneHalfWouldGetAllTheWork) {
 }
 
 TEST(LoadCuts, DoNotExistIfMostRequestsWouldGoToBothHalves) {
-  EXPECT_TRUE(cuts_of([](uint64_t chance, uint64_t number) { return number % 5 == 0 ? sampled_item(chance % 90) : ""; }).empty());
+  for (const model::KeyRange& range : {model::KeyRange{}, sampled_collection(1)}) {
+    const auto cuts_with = [&](uint64_t pages_in_ten) {
+      return cuts_of([&](uint64_t chance, uint64_t number) {
+        return number % 10 < pages_in_ten ? page_sample(range, true, {}) : LoadSample{sampled_item(1, chance % 1000)};
+      });
+    };
+    EXPECT_TRUE(cuts_with(7).empty());
+    EXPECT_FALSE(cuts_with(4).empty());
+  }
+}
+
+TEST(LoadCuts, DoNotPartAHotItemFromTheQueriesThatReadIt) {
+  const auto visit = [](uint64_t, uint64_t number) {
+    return number % 2 == 0 ? page_sample(sampled_collection(1), true, {}) : LoadSample{sampled_item(1)};
+  };
+  EXPECT_TRUE(cuts_of(visit).empty());
+}
+
+TEST(LoadCuts, DividePagesThatStayOnOneSide) {
+  const auto of_collections = [](uint64_t chance, uint64_t) { return page_sample(sampled_collection(chance % 2), true, {}); };
+  EXPECT_FALSE(cuts_of(of_collections, false).empty());
+  for (const bool forward : {true, false}) {
+    const auto of_ten_items = [forward](uint64_t chance, uint64_t) {
+      const uint64_t start = 10 + (chance % 1000);
+      model::KeyRange range = sampled_collection(1);
+      (forward ? range.from : range.to) = sampled_item(1, start);
+      return page_sample(range, forward, sampled_item(1, forward ? start + 10 : start - 10));
+    };
+    EXPECT_FALSE(cuts_of(of_ten_items).empty());
+  }
+}
+
+TEST(LoadCuts, DoNotPartTheHeadOfAQueueFromItsTail) {
+  for (const bool forward : {true, false}) {
+    for (const uint64_t backlog : {8, 300, 100'000}) {
+      const auto job = [forward](uint64_t number) { return sampled_item(1, forward ? number : 500'000 - number); };
+      const auto request = [&](uint64_t chance, uint64_t number) {
+        const uint64_t head = number / 3;
+        if (number % 50 == 0) return LoadSample{job(head + (chance % backlog))};  // A client asks about its job.
+        if (number % 3 == 0) return page_sample(sampled_collection(1), forward, backlog > 25 ? job(head + 25) : "");
+        return LoadSample{job(head + (number % 3 == 1 ? backlog : chance % 8))};
+      };
+      EXPECT_TRUE(cuts_of(request).empty()) << backlog << (forward ? " ascending" : " descending");
+    }
+  }
+}
+
+TEST(LoadCuts, PartTwoTimeSeries) {
+  EXPECT_FALSE(cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(chance % 2, number); }).empty());
+  EXPECT_FALSE(cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(chance % 2, 5000 - number); }).empty());
 }
 
 TEST(LoadWatch, ABurstIsNotSustained) {

@@ -111,8 +111,8 @@ class LoadedCluster : public RebalanceModel {
       LoadWatch& watch = watches.try_emplace(id, id, partition.range_epoch, role).first->second;
       // Looking for cuts in every round would take most of the test's time.
       const bool samples = window.items != 0 && (watch.load().provisional || second_ % 16 == 0);
-      std::vector<std::string> sampled(samples ? kLoadSamplesMax : 0);
-      for (std::string& key : sampled) key = keys[random_() % keys.size()];
+      std::vector<LoadSample> sampled(samples ? kLoadSamplesMax : 0);
+      for (LoadSample& sample : sampled) sample.key = keys[random_() % keys.size()];
       watch.add(partition.range_epoch, role, window, std::move(sampled));
       if (samples && !watch.load().provisional) watch.look_for_cuts(true);
     }

@@ -108,6 +108,42 @@ TEST(SpreadPlan, ComesToRestUnderSteadySkewedAndShiftingLoad) {
   }
 }
 
+// The splits that follow if the leader of the table's last partition reports `load`, with a cut at its first key plus `suffix`.
+size_t count_splits_for(LoadedCluster& cluster, ReplicaLoad load, const std::string& suffix = "x") {
+  const Partition& partition = *cluster.state.partitions_of(cluster.table.id).back();
+  load.partition = partition.id;
+  load.range_epoch = partition.range_epoch;
+  load.cuts = {{partition.range.from + suffix, 0.5}};
+  const LoadReports reports{{preferred_leader_node(partition), std::make_shared<const LoadReport>(LoadReport{16, 4, {load}})}};
+  return needed_splits(cluster.state, {cluster.state, reports}, cluster.sight).size();
+}
+
+TEST(NeededSplits, EveryCauseHasABoundThatLargePartitionsMayExceed) {
+  LoadedCluster cluster("abc", 1);
+  cluster.sight.split_policy = {.items_per_second = 100, .automatic = true, .throttling = true};
+  const auto grow_to = [&cluster](uint64_t partitions) {
+    cluster.table.billing_mode = model::BillingMode::kProvisioned;
+    cluster.table.throughput.write_units = 1000 * partitions;
+    cluster.state.tables.put(cluster.table);
+    cluster.settle();
+    ASSERT_EQ(cluster.table_partitions(), partitions);
+  };
+  const auto splits_by_cause = [&cluster] {
+    return std::vector{count_splits_for(cluster, {.partition = {}, .work = {.writes = 1}}),
+                       count_splits_for(cluster, {.partition = {}, .sustained_items = 100}),
+                       count_splits_for(cluster, {.partition = {}, .at_partition_limit = true})};
+  };
+  grow_to(8);
+  EXPECT_EQ(splits_by_cause(), (std::vector<size_t>{1, 1, 1}));
+  EXPECT_EQ(count_splits_for(cluster, {.partition = {}, .sustained_items = 100}, ""), 0U) << "a cut at the first key";
+  grow_to(16);
+  EXPECT_EQ(splits_by_cause(), (std::vector<size_t>{0, 1, 1}));
+  grow_to(kThroughputPartitionsMax);
+  EXPECT_EQ(splits_by_cause(), (std::vector<size_t>{0, 0, 0}));
+  for (const auto& [id, partition] : cluster.state.partitions) cluster.sight.groups[id].totals.items.bytes = kLargePartitionBytes;
+  EXPECT_EQ(splits_by_cause(), (std::vector<size_t>{1, 1, 1}));
+}
+
 TEST(NeededSplits, AThrottledTableGetsEvenPartitionsForItsThroughput) {
   LoadedCluster cluster("abc", 1);
   cluster.offered = 0;
