@@ -21,6 +21,10 @@ class Watch {
   // Tells what has changed since the last look. False where cluster.json is gone.
   bool look() {
     if (!reload()) return false;
+    // A node may have ended between the banner and the first look.
+    if (seen_.empty()) {
+      for (const ClusterNode& node : state_.nodes) seen_.emplace(node.id, Seen{node.process, ProcessState::kUp});
+    }
     for (const ClusterNode& node : state_.nodes) {
       const ProcessState now = process_state(node.process);
       const auto [at, is_new] = seen_.try_emplace(node.id, Seen{node.process, now});
