@@ -84,6 +84,11 @@ model::Stamp ArchiveJobs::idle_at_claim(const std::string& name) const {
   return model::Stamp{memory == memories_.end() ? 0 : memory->second->idle_at_claim.load()};
 }
 
+bool ArchiveJobs::runs_outdated_visit(const std::string& name, model::Stamp enabled) const {
+  const auto memory = memories_.find(name);
+  return memory != memories_.end() && memory->second->cancellable && memory->second->enabled != enabled.micros;
+}
+
 void ArchiveJobs::end_plan() {
   for (size_t lane = 0; lane < pools_.size(); ++lane) pools_[lane].set_limit(affordable_steps(lane));
   std::erase_if(memories_, [this](const auto& job) { return !scheduler_.contains(job.first); });

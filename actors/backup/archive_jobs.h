@@ -38,6 +38,7 @@ struct ArchiveJobMemory {
   std::atomic<bool> archive_full{false};    // the steps have kept failing for that reason
   std::atomic<uint64_t> idle_at_claim{0};   // of a recovery whose table was idle: the time of the claim before that visit
   std::atomic<bool> awaits_turn{false};     // its description says that its lane is full
+  std::atomic<uint64_t> enabled{0};         // of a recovery: when it was turned on, according to the latest visit
   RepeatedFinding no_room;
   RepeatedFinding emptied;  // the folder of a cancelled backup
   RecoveryArchiver::Memory recovery;
@@ -69,6 +70,8 @@ class ArchiveJobs {
   bool found_archive_full(const std::string& name) const;
   // ArchiveJobMemory::idle_at_claim, or 0.
   model::Stamp idle_at_claim(const std::string& name) const;
+  // Whether a visit is still running that began before recovery was turned on again at `enabled`.
+  bool runs_outdated_visit(const std::string& name, model::Stamp enabled) const;
   // Removes the jobs that were not wanted since the last call, and cancels those that were not kept either.
   void end_plan();
   // Some job is no longer wanted, but its step has not ended.

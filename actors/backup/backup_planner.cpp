@@ -229,7 +229,8 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
         memory.continues = done.ok() && archiver.has_items_left();
         return done;
       });
-  const auto work = [visit](ArchiveJobMemory& memory, uint32_t failures) {
+  const auto work = [visit, enabled = recovery->enabled](ArchiveJobMemory& memory, uint32_t failures) {
+    memory.enabled = enabled.micros;
     if (memory.archived_until == 0) memory.archived_until = wall_clock_micros();  // the lag grows even if no visit succeeds
     return visit(memory, failures);
   };
@@ -249,6 +250,8 @@ void BackupPlanner::plan_timeline_deletion(const std::string& uuid, const api::R
     return (one.retired || !recovery.on() || one.latest < kept_from) && !holds_.reads_timeline(uuid, one.since);
   });
   if (over == timelines.end()) return;
+  // Such a visit may still write to the timeline, which would void its mark or bring back deleted objects.
+  if (recovery.on() && jobs_.runs_outdated_visit("recovery/" + uuid, recovery.enabled)) return;
   const auto forget = [this, uuid, recovery, timeline = *over](ArchiveJobMemory&, uint32_t) {
     return owner_.forget_timeline(uuid, recovery, timeline);
   };
