@@ -34,15 +34,16 @@ double share_only_on(CutSide side, std::span<const LoadSample> samples, std::str
   return static_cast<double>(count) / static_cast<double>(samples.size());
 }
 
-// Moves the cut into one side, as far as three quarters of that side's samples allow. REQUIRES: the side has a sample.
-std::string edge_of_work(CutSide side, std::span<const LoadSample> samples, std::string_view at) {
+// Moves the cut into one side, past so many quarters of that side's samples. REQUIRES: the side has a sample.
+std::string edge_of_work(CutSide side, std::span<const LoadSample> samples, std::string_view at, size_t quarters) {
   const bool left = side == CutSide::kLeft;
   std::vector<std::string_view> ends;
   for (const LoadSample& sample : samples) {
     if (is_only_on(side, sample, at)) ends.push_back(left ? upper_end(sample) : lower_end(sample));
   }
   std::ranges::sort(ends);
-  const std::string_view edge = ends.at(left ? ends.size() - 1 - (ends.size() / 4) : ends.size() / 4);
+  const size_t passed = ends.size() * quarters / 4;
+  const std::string_view edge = ends.at(left ? ends.size() - 1 - passed : passed);
   const std::string_view hash = edge.substr(0, model::kHashSize);
   if (at.size() > model::kHashSize && at.starts_with(hash)) return left ? std::string(edge) + '\0' : std::string(edge);
   // Sort keys that advance within another collection never reach the cut.
@@ -54,8 +55,12 @@ std::string edge_of_work(CutSide side, std::span<const LoadSample> samples, std:
 bool keeps_work(CutSide side, std::span<const LoadSample> samples, std::string_view at) {
   const size_t third = (samples.size() + 2) / 3;
   const auto oldest = samples.first(third);
-  return share_only_on(side, samples, at) >= kHalfShareMin && share_only_on(side, oldest, at) >= kHalfShareMin / 2 &&
-         share_only_on(side, samples.last(third), edge_of_work(side, oldest, at)) >= kHalfShareMin / 2;
+  if (share_only_on(side, samples, at) < kHalfShareMin || share_only_on(side, oldest, at) < kHalfShareMin / 2) return false;
+  const auto newest_beyond = [&](size_t quarters) {
+    return share_only_on(side, samples.last(third), edge_of_work(side, oldest, at, quarters));
+  };
+  // If a cut lies among a queue's latest puts, only the far end of the side shows that the head is moving.
+  return newest_beyond(1) >= kHalfShareMin / 2 && (at.size() <= model::kHashSize || newest_beyond(3) >= kHalfShareMin / 8);
 }
 
 // Half of each request that crosses the cut counts for the left side.

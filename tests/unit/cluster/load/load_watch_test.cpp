@@ -101,6 +101,11 @@ TEST(LoadCuts, DoNotPartTheHeadOfAQueueFromItsTail) {
   }
 }
 
+TEST(LoadCuts, DoNotLieAmongTheLargePutsOfAQueue) {
+  const auto key = [](uint64_t, uint64_t number) { return sampled_item(1, number + (number % 10 < 7 ? 100'000 : 0)); };
+  EXPECT_TRUE(cuts_of(key).empty());
+}
+
 TEST(LoadCuts, PartTwoTimeSeries) {
   EXPECT_FALSE(cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(chance % 2, number); }).empty());
   EXPECT_FALSE(cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(chance % 2, 5000 - number); }).empty());
