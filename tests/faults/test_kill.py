@@ -39,8 +39,8 @@ def test_acknowledged_writes_survive_kills(own_server, tmp_path, long_run, fault
             server.kill()
             if kill % 4 == 0:
                 kill_while_it_starts(server, moments)
-            # With one, requests are handled in place on few cores; with two, never (actors/replica/turns.h).
-            server.args = ["--http-threads", str(1 + kill % 2)]
+            # With two cores, requests are handled in place (actors/replica/turns.h).
+            server.args = ["--cores", "8" if kill % 2 else "2"]
             recovery = server.start()
             answers = sum(writer.ledger.answers for writer in writers)
             progress(f"kill {kill}/{kills}: {answers} answers so far, serving again after {recovery * 1000:.0f} ms")
