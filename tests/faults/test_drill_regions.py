@@ -11,6 +11,7 @@ import time
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
+from harness.access import wait_until_key_is_accepted
 from harness.owned import ended_after
 from harness.regions import (
     EAST,
@@ -76,16 +77,6 @@ def stator(*words, key=None, stdin=""):
     return done.stdout
 
 
-def wait_until_key_is_known(client):
-    """A new key reaches the other nodes a moment after the command has returned."""
-
-    def is_accepted():
-        with contextlib.suppress(ClientError):
-            return client.list_tables()
-
-    wait_until(is_accepted, f"{client.meta.endpoint_url} accepts the key")
-
-
 @pytest.mark.timeout(1800)
 def test_regions_converge_after_kills_and_a_long_cut(request, tmp_path, long_run, progress):
     share = (100_000 if long_run else 2_000) // 5
@@ -99,7 +90,7 @@ def test_regions_converge_after_kills_and_a_long_cut(request, tmp_path, long_run
         }
         for name, cluster in regions.clusters.items():
             for endpoint in cluster.endpoints():
-                wait_until_key_is_known(client_of(endpoint, name, key=keys[name]))
+                wait_until_key_is_accepted(client_of(endpoint, name, key=keys[name], attempts=10))
         clients = {name: regions.client(name, key=keys[name], attempts=10) for name in regions.names}
         table = tables.create(clients[EAST], attributes=["group"], GlobalSecondaryIndexes=[INDEX])
         writers = [Writer(f"{EAST}-{number}", clients[EAST], table) for number in range(2)]

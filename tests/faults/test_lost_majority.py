@@ -14,6 +14,7 @@ import boto3
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 from harness import files, tables
+from harness.access import wait_until_key_is_accepted
 from harness.cluster import FIRST_PORTS, partitions, wait_until_applied
 from harness.nodes import Nodes, Place
 from harness.request_timeout import short_request_timeout  # noqa: F401
@@ -243,16 +244,9 @@ def test_the_operator_decides_about_keys_that_may_have_been_revoked(own_cluster)
             aws_secret_access_key=key["SecretAccessKey"], aws_session_token=key.get("SessionToken"),
         )
 
-    def is_accepted(key):
-        try:
-            return client(key).list_tables()
-        except ClientError as error:
-            assert error.response["Error"]["Code"] == "UnrecognizedClientException"
-            return None
-
     leaked, sound = (json.loads(key_command("create", "root", "-o", "json")) for _ in range(2))
     cluster.wait_until_whole()
-    wait_until(lambda: is_accepted(sound), "node 3 knows both keys")
+    wait_until_key_is_accepted(client(sound))
     session = client(sound, "sts").get_session_token()["Credentials"]
     client(session).list_tables()
     cluster.kill(3)
@@ -268,7 +262,7 @@ def test_the_operator_decides_about_keys_that_may_have_been_revoked(own_cluster)
         assert tables.refusal(client(refused).list_tables)[0] == "UnrecognizedClientException"
     client(client(sound, "sts").get_session_token()["Credentials"]).list_tables()
     key_command("enable", leaked["AccessKeyId"])
-    wait_until(lambda: is_accepted(leaked), "the key works again")
+    wait_until_key_is_accepted(client(leaked))
 
 
 def succeeds(call, *arguments):

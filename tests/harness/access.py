@@ -9,9 +9,11 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.config import Config
 from botocore.credentials import Credentials
+from botocore.exceptions import ClientError
 
 from harness import raw_http
 from harness.live_tail import LiveTail
+from harness.waiting import wait_until
 
 
 class Access:
@@ -73,6 +75,19 @@ class Access:
     @property
     def port(self):
         return urlsplit(self.server.endpoint).port
+
+
+def wait_until_key_is_accepted(client):
+    """A new or enabled key reaches the other nodes a moment after the command has returned."""
+
+    def is_accepted():
+        try:
+            return client.list_tables()
+        except ClientError as error:
+            assert error.response["Error"]["Code"] == "UnrecognizedClientException"
+            return None
+
+    wait_until(is_accepted, f"{client.meta.endpoint_url} accepts the key")
 
 
 def audit_events(data_dir, **wanted):
