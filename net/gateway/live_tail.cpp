@@ -32,7 +32,7 @@ constexpr milliseconds kRetryPause{200};
 constexpr int kStaleListingsMax = 10;
 constexpr size_t kUnsentMax = 256 * 1024;    // then nothing more is read ...
 constexpr size_t kUnsentEnough = 64 * 1024;  // ... until so little is left
-constexpr uint32_t kPageRecords = 100;
+constexpr size_t kPageRecordsMax = 100;
 constexpr uint64_t kTailRequestBytes = 1024;      // what a request holds while it waits
 constexpr uint64_t kTailPageBytes = 1024 * 1024;  // a full page
 
@@ -393,7 +393,7 @@ void LiveTail::read(const std::string& id, api::StreamPlace place) {
   const auto time = start_.times.find(id);
   const model::Stamp made = time != start_.times.end() ? time->second : tail_clock();
   out.begin_object().key("ShardIterator").string(api::encode_iterator({arn_, *model::parse_shard_id(id), place, made}));
-  out.key("Limit").integer(kPageRecords).key(api::kTailsMember).boolean(true).end_object();
+  out.key("Limit").integer(page_records_).key(api::kTailsMember).boolean(true).end_object();
   const auto then = [this, id, place](api::Result<api::Answer>& result) {
     if (result.ok()) return found_records(id, place, std::get<api::StaticAnswer>(*result).json);
     if (ends_on(result.error())) return;
@@ -423,16 +423,18 @@ void LiveTail::found_records(const std::string& id, api::StreamPlace place, cons
   const auto iterator = api::decode_iterator(text_member(*body, "NextShardIterator"));
   const auto records = api::json::array_of(*api::json::member(*body, "Records"));
   size_t left = records.size();
-  std::string events;
+  // All shards are read at once, and most of their pages wait in memory if the client is slow.
+  if (left != 0) page_records_ = std::clamp<size_t>(kUnsentMax * left / json.size(), 2, kPageRecordsMax);
   for (const auto record : records) {
     const auto at = api::parse_sequence_number(text_member(*api::json::member(record, "dynamodb"), "SequenceNumber"));
     if (!at) return end();
     // A place within an entry counts as a loss once the entry is trimmed, so the last record gets the place behind it.
     place = places[id] = --left == 0 && iterator ? iterator->place : api::StreamPlace{at->index, at->ordinal + 1};
-    events.append(id_line(places)).append("data: ").append(simdjson::minify(record)).append("\n\n");
+    send(id_line(places) + "data: ");
+    send(simdjson::minify(record));
+    send("\n\n");
   }
   shards_->advanced(id, iterator ? iterator->place : place, !iterator);
-  if (!events.empty()) send(events);
   if (shards_->awaits_children() && !stream_over_ && !iterator) look({});
   begin_ready();
 }

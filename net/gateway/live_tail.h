@@ -73,6 +73,7 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   std::string arn_;
   std::shared_ptr<MemoryBudget> budget_;  // constant after begin()
   std::set<std::string> dropped_;         // shards whose last page was dropped: memory is taken before the next read
+  size_t page_records_ = 2;               // follows the size of the records
   bool begun_ = false;                    // the answer's head is sent
   bool over_ = false;                     // ended_, for steps that go on
   bool paused_ = false;                   // the client has much to take

@@ -304,18 +304,26 @@ std::optional<size_t> HttpConnection::begin_endless(const HttpResponse& head) {
   if (closed_) return std::nullopt;
   STATOR_ASSERT(in_flight_ && !in_flight_->answered && !in_flight_->endless, "an answer begins once");
   in_flight_->endless = last_request_ = endless_ = true;
-  append_endless_head(in_flight_->parts, head, worker_.date());
-  mark_dirty();
+  std::string text;
+  append_endless_head(text, head, worker_.date());
+  send_part(text);
   read();  // to hear when the client leaves
   return out_bytes_;
 }
 
 std::optional<size_t> HttpConnection::send_part(std::string_view part) {
   if (closed_) return std::nullopt;
-  in_flight_->parts.append(part);
-  out_charge_.grow(part.size());
+  out_bytes_ += part.size();
+  // Only unsent bytes are charged, and a segment is freed only when all of it is sent. So segments have to be small.
+  while (!part.empty()) {
+    const std::string_view piece = part.substr(0, kSegmentBytes);
+    if (out_at_ == out_.size() || out_.back().size() + piece.size() > kSegmentBytes) out_.emplace_back();
+    out_.back().append(piece);
+    part.remove_prefix(piece.size());
+  }
+  charge_unsent();
   mark_dirty();
-  return out_bytes_ + in_flight_->parts.size();
+  return out_bytes_;
 }
 
 void HttpConnection::mark_dirty() {
@@ -324,12 +332,8 @@ void HttpConnection::mark_dirty() {
   worker_.mark_dirty(shared_from_this());
 }
 
-// An answer that goes on has its head in `parts`, and ends with its connection.
+// An endless response ends with its connection.
 void HttpConnection::append_answer() {
-  if (!in_flight_->parts.empty()) {
-    out_bytes_ += in_flight_->parts.size();
-    out_.push_back(std::exchange(in_flight_->parts, {}));
-  }
   if (!in_flight_->answered) return;
   if (in_flight_->endless) {
     close_after_write_ = true;

@@ -66,8 +66,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     bool answered = false;
     bool head_only = false;  // a HEAD request: no body in the answer
     bool keep_alive = false;
-    bool endless = false;  // it has begun, and `parts` are what came since they were last taken
-    std::string parts;
+    bool endless = false;  // its head has been queued, and its body comes in parts
     HttpResponse response;
     MemoryCharge charge;
     std::shared_ptr<os::RequestTrace> trace;  // null if the request was refused
