@@ -27,4 +27,11 @@ struct RequestTimes {
   uint32_t micros_in(RequestPhase phase) const { return micros[static_cast<size_t>(phase)]; }
 };
 
+// How many requests of clients have ended in some period, and how many of them took unusually long (os/client_delays.h).
+struct LateRequests {
+  uint64_t late = 0;
+  uint64_t all = 0;
+  bool operator==(const LateRequests&) const = default;
+};
+
 }  // namespace stator::model

@@ -37,6 +37,9 @@ class RequestTrace {
 
   WorkClock::time_point start() const { return start_; }
   ResultMemory& results() { return results_; }
+  // The size of the body, which the gateway frees early.
+  void set_bytes(uint64_t bytes) { bytes_.store(bytes, kRelaxed); }
+  uint64_t bytes() const { return bytes_.load(kRelaxed); }
 
   // Returns the microseconds that this adds to the previous phase.
   uint32_t enter(Phase phase, WorkClock::time_point now) {
@@ -107,6 +110,7 @@ class RequestTrace {
   }
 
   const WorkClock::time_point start_;
+  std::atomic<uint64_t> bytes_{0};
   std::atomic<WorkClock::duration> longest_call_{WorkClock::duration::zero()};
   std::atomic<uint64_t> place_{0};  // one word, so that parallel calls never pair a partition with another one's node
   std::array<std::atomic<uint32_t>, model::kRequestPhases> micros_{};

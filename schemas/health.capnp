@@ -16,3 +16,9 @@ struct HealthReport {
   wantsSyncs @7 :Bool;         # the receiver should time a sync for that, even if it has nothing to write
   diskExhausted @8 :Bool;      # its disk is so full that it does not even store deletions
 }
+
+# The requests of the sender's clients that have ended since its previous such message.
+struct LateRequests {
+  late @0 :UInt64;
+  all @1 :UInt64;
+}

@@ -107,12 +107,13 @@ std::vector<std::shared_ptr<const cluster::Partition>> ArchiveClient::partitions
   return partitions;
 }
 
-size_t ArchiveClient::allowance() {
-  while (!stopping()) {
-    if (const size_t items = services_.pace->items(BuildPace::Clock::now())) return items;
-    if (!wait(std::chrono::milliseconds(5))) break;
+bool ArchiveClient::pay(os::WorkUnits units) {
+  os::Pacer paying = pacer();
+  paying.spend(units);
+  for (auto pause = paying.pause(); pause.count() != 0; pause = paying.pause()) {
+    if (!wait(pause)) return false;
   }
-  return 0;
+  return !stopping();
 }
 
 ArchiveClient::StepScope::StepScope(const JobStep& step, const std::function<void()>& progressed) {

@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/build_pace.h"
 #include "actors/runtime/job.h"
 #include "actors/runtime/node_context.h"
 #include "api/internal/archive_read.h"
@@ -24,6 +23,7 @@
 #include "cluster/metadata/cluster_state.h"
 #include "monitoring/metrics.h"
 #include "net/gateway/dispatcher.h"
+#include "os/background_budget.h"
 #include "os/fair_budget.h"
 #include "os/once_value.h"
 
@@ -46,7 +46,7 @@ struct ArchiveServices {
   std::shared_ptr<os::FairBudget> memory;
   NodeContext* node = nullptr;
   net::RegionTransport* regions = nullptr;  // null: the cluster is no region
-  std::shared_ptr<BuildPace> pace;
+  std::shared_ptr<os::BackgroundBudget> background;
   monitoring::Metrics* metrics = nullptr;
   // A partition that wrote nothing since may still stamp an entry so far back: the clocks of two leaders differ.
   uint64_t clock_margin_micros = 0;
@@ -100,9 +100,10 @@ class ArchiveClient {
   // Its partitions in order of their numbers: a half comes after what it was split off.
   std::vector<std::shared_ptr<const cluster::Partition>> partitions(const model::Table& table) const;
 
-  // So that clients notice nothing: how many items may be read or written now, and how long that took. 0: the node stops.
-  size_t allowance();
-  void spent(BuildPace::Clock::duration time) { services_.pace->spent(time); }
+  // Charges work to the node's budget, and waits until that allows more. Returns false if the node or the job stops.
+  bool pay(os::WorkUnits units);
+  // How much work should lie between two payments.
+  os::WorkUnits piece() const { return pacer().piece(); }
 
   // While it lives, the calling thread runs `step`: it stops when that is cancelled, and its progress goes there.
   class StepScope {
@@ -122,6 +123,7 @@ class ArchiveClient {
   void stop();
 
  private:
+  os::Pacer pacer() const { return {services_.background.get(), os::BackgroundClass::kJob}; }
   api::Result<api::Answer> ask_once(const api::TypedCall& call);
   api::Result<api::Answer> ask_with_retries(const api::TypedCall& call);
 

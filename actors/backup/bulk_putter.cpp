@@ -260,8 +260,10 @@ ArchiveResult<void> BulkPutter::list_input() {
 // Adds lines behind those that the last window left.
 ArchiveResult<void> BulkPutter::fill_window(archive::BulkReader& reader, Lines& lines) {
   const uint64_t units_max = record_.units_per_second != 0 ? record_.units_per_second / kPacedWindowsPerSecond : UINT64_MAX;
+  const os::WorkUnits piece = record_.accelerated ? UINT64_MAX : client_.piece();
   uint64_t bytes = 0, units = 0;
   for (size_t i = 0; i < window_lines_ && bytes < api::kBulkWindowBytes && units < units_max; ++i) {
+    if (os::units_to_write(i, bytes) >= piece) break;
     if (i == lines.size()) {
       auto line = reader.next(progress_.done);
       if (!line) return fail_in_object(line.error());
@@ -304,10 +306,7 @@ ArchiveResult<size_t> BulkPutter::settle_window(std::span<const api::BulkLinePtr
 
 // `bytes`: the usage of the window that began at `began`.
 void BulkPutter::pace(JobTime began, uint64_t bytes) {
-  if (!record_.accelerated) {
-    client_.spent(JobClock::now() - began);
-    client_.allowance();
-  }
+  if (!record_.accelerated) client_.pay(os::units_to_write(0, bytes));
   if (record_.units_per_second == 0) return;
   const JobTime until =
       began + std::chrono::microseconds(bytes / api::kBulkUnitBytes * api::kMicrosOfSecond / record_.units_per_second);

@@ -312,10 +312,10 @@ ArchiveResult<TableCopy*> RecoveryArchiver::open_copy() {
   return &memory_.copy.emplace(std::move(*begun));
 }
 
-ArchiveResult<void> RecoveryArchiver::read_items(BuildPace::Clock::duration turn) {
+ArchiveResult<void> RecoveryArchiver::read_items(JobClock::duration turn) {
   const auto copy = open_copy();
   if (!copy.ok()) return ArchiveFailure(copy.error());
-  if (auto read = copier_.read_items(**copy, BuildPace::Clock::now() + turn); !read.ok() || (*copy)->next_key) return read;
+  if (auto read = copier_.read_items(**copy, JobClock::now() + turn); !read.ok() || (*copy)->next_key) return read;
   archive::Base* base = &(*copy)->base;
   base->time = std::max({base->time, first_own_moment(recovery_, owner_, client_.services().clock()),
                          progress_.bases.empty() ? model::Stamp{} : progress_.bases.back().time});
@@ -391,16 +391,16 @@ ArchiveResult<void> RecoveryArchiver::visit() {
     // A failure that leaves the progress unchanged, such as a damaged base, must not stop the archiving.
     if (auto expired = expire(); !expired.ok() && progress_.expired != before) return expired;
   }
-  const auto began = BuildPace::Clock::now();
+  const auto began = JobClock::now();
   // A new timeline reads its items first, so that it can be restored as early as possible.
   if (progress_.earliest != model::Stamp{} || progress_.time != model::Stamp{}) {
     if (auto read = read_changes(); !read.ok()) return read;
   }
   // The items get as much time as the changes keep taking, or clients that write faster than the archive takes data would starve
   // them. A single long catch-up, as after an outage, does not count.
-  const auto caught_up = BuildPace::Clock::now() - began;
+  const auto caught_up = JobClock::now() - began;
   const auto changes_time = std::min(caught_up, std::exchange(memory_.last_catch_up, caught_up));
-  const BuildPace::Clock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
+  const JobClock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
   if (needs_new_base(progress_, recovery_.days, model::Stamp{wall_clock_micros()})) {
     if (auto items = read_items(std::max(usual, changes_time)); !items.ok()) return items;
   } else {

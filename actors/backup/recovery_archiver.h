@@ -25,13 +25,13 @@ class RecoveryArchiver {
   struct Memory {
     bool visited = false;  // a visit has succeeded
     RepeatedFinding unreadable_progress;
-    BuildPace::Clock::duration last_catch_up{};  // how long the last visit took to read the changes
-    std::optional<TableCopy> copy;               // a reading of the items that is to be continued
-    model::Stamp copy_began;                     // the time in the name of its folder
-    std::string base_before;                     // the timeline's newest base when that began
-    uint64_t first_list = 0;                     // and the number of its next list
-    std::optional<archive::Progress> idle;       // what the last visit left, if it found no changes
-    model::Stamp marked_claim;                   // the time of the claim that the last IdleMark followed
+    JobClock::duration last_catch_up{};     // how long the last visit took to read the changes
+    std::optional<TableCopy> copy;          // a reading of the items that is to be continued
+    model::Stamp copy_began;                // the time in the name of its folder
+    std::string base_before;                // the timeline's newest base when that began
+    uint64_t first_list = 0;                // and the number of its next list
+    std::optional<archive::Progress> idle;  // what the last visit left, if it found no changes
+    model::Stamp marked_claim;              // the time of the claim that the last IdleMark followed
   };
   // `table`: as group 0 has it. `read_from`: restores and exports need the moments from there on.
   RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner, Memory& memory,
@@ -61,7 +61,7 @@ class RecoveryArchiver {
   ArchiveResult<void> read_partition(uint64_t id, uint64_t last);
   // The result is that of memory_.
   ArchiveResult<TableCopy*> open_copy();
-  ArchiveResult<void> read_items(BuildPace::Clock::duration turn);
+  ArchiveResult<void> read_items(JobClock::duration turn);
   ArchiveResult<void> expire();
   ArchiveResult<void> save();
   void remove_leftovers();

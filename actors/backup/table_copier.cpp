@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kPause{50};         // where group 0 has yet to learn of something
 constexpr uint64_t kBeyondAnyLog = uint64_t{1} << 52U;  // a page of changes from this entry on only says where the log ends
+constexpr size_t kCopiedPageItemsMax = 1024;
 
 ArchiveFailure copier_stopped() { return ArchiveFailure(ArchiveError{"The node is stopping"}); }
 
@@ -65,13 +66,12 @@ ArchiveResult<api::ArchivePage> TableCopier::read_item_page(const TableCopy& cop
   return std::move(*page);
 }
 
-ArchiveResult<void> TableCopier::read_items(TableCopy& copy, BuildPace::Clock::time_point until) {
+ArchiveResult<void> TableCopier::read_items(TableCopy& copy, JobClock::time_point until) {
   archive::LineWriter out(client_.store(), object_prefix(copy, "items/"), copy.base.objects);
   uint64_t items = copy.base.items;
+  os::WorkUnits units_per_item = os::units_to_read(1, 1024);  // a guess for the first page
   for (std::optional<std::string> next = copy.next_key; next;) {
-    const size_t limit = client_.allowance();
-    if (limit == 0) return copier_stopped();
-    const auto began = BuildPace::Clock::now();
+    const size_t limit = std::clamp<size_t>(client_.piece() / units_per_item, 1, kCopiedPageItemsMax);
     auto page = read_item_page(copy, *next, limit);
     if (!page.ok()) return ArchiveFailure(page.error());
     items += page->count;
@@ -85,9 +85,11 @@ ArchiveResult<void> TableCopier::read_items(TableCopy& copy, BuildPace::Clock::t
       copy.base.items = items;
       copy.next_key = next;
     }
-    client_.spent(BuildPace::Clock::now() - began);
     ArchiveClient::add_progress(page->count);
-    if (!page->lines.empty() && out.has_stored_all() && BuildPace::Clock::now() >= until) break;
+    const os::WorkUnits units = os::units_to_read(page->count, page->lines.size());
+    if (page->count != 0) units_per_item = units / page->count;
+    if (!client_.pay(units)) return copier_stopped();
+    if (!page->lines.empty() && out.has_stored_all() && JobClock::now() >= until) break;
   }
   return {};
 }
@@ -122,11 +124,11 @@ ArchiveResult<LogEnds> TableCopier::find_ends(model::Stamp until) {
   return ends;
 }
 
+// Changes are not paced, because the archive has to keep up with the writes.
 ArchiveResult<void> TableCopier::read_partition(model::PartitionId partition, uint64_t& next, uint64_t last, const Take& take) {
   if (last + 1 < next) return ArchiveFailure(ArchiveError{"The archive is ahead of the partition's log", true});
   std::string lines;  // more than a page only while an entry is larger than one
   for (uint64_t skip = 0; next <= last || skip != 0;) {
-    const auto began = BuildPace::Clock::now();
     const auto page = client_.read(api::archive_changes_call(table_.name, partition, next, skip));
     if (!page.ok()) return archive_failure(page.error());
     if (page->applied < last) return ArchiveFailure(ArchiveError{"The partition's log has become shorter"});
@@ -137,9 +139,8 @@ ArchiveResult<void> TableCopier::read_partition(model::PartitionId partition, ui
     }
     next = page->through + 1;
     if (page->count == 0) continue;
-    client_.spent(BuildPace::Clock::now() - began);
     ArchiveClient::add_progress(page->count);
-    if (client_.allowance() == 0) return copier_stopped();
+    if (client_.stopping()) return copier_stopped();
   }
   return {};
 }

@@ -45,7 +45,7 @@ class TableCopier {
   // Prepares the copy for another attempt. False: it has stored nothing, or the archive no longer has that.
   ArchiveResult<bool> resume(TableCopy& copy);
   // The remaining items, or those up to the first object that is stored after `until`. In that case copy.next_key is still set.
-  ArchiveResult<void> read_items(TableCopy& copy, BuildPace::Clock::time_point until = BuildPace::Clock::time_point::max());
+  ArchiveResult<void> read_items(TableCopy& copy, JobClock::time_point until = JobClock::time_point::max());
   // What was written since the start, up to base.time, into base.changes.
   ArchiveResult<void> read_changes(TableCopy& copy);
 

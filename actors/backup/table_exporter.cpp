@@ -23,18 +23,17 @@ archive::Result<void> check_latest_attempt(ArchiveClient& client, const std::str
   return answer->verdict == api::ClaimVerdict::kStale ? taken_over() : archive::Result<void>();
 }
 
-// The archive, of which an object is read when the node has time for it: until the next one is, that one is worked at. Nothing
-// more is read where another node leads the table: it has begun again.
+// The archive, whose objects are charged to the node's budget. Nothing more is read where another node leads the table: it has
+// begun again.
 class PacedStore final : public archive::ObjectStore {
  public:
   PacedStore(ArchiveClient& client, model::PartitionId first) : client_(client), first_(first) {}
-  ~PacedStore() override { pause(); }
 
   archive::Result<std::string> get(const std::string& name) const override {
-    pause();
-    if (client_.allowance() == 0 || !client_.node().leads(first_)) return taken_over();
-    began_ = BuildPace::Clock::now();
-    return client_.store().get(name);
+    if (!client_.node().leads(first_)) return taken_over();
+    auto object = client_.store().get(name);
+    if (!client_.pay(os::units_to_read(0, object ? object->size() : 0))) return taken_over();
+    return object;
   }
   archive::Result<std::vector<std::string>> list(const std::string& prefix) const override {
     return client_.store().list(prefix);
@@ -43,14 +42,8 @@ class PacedStore final : public archive::ObjectStore {
   archive::Result<void> remove(const std::string& name) override { return client_.store().remove(name); }
 
  private:
-  void pause() const {
-    if (began_) client_.spent(BuildPace::Clock::now() - *began_);
-    began_.reset();
-  }
-
   ArchiveClient& client_;
   const model::PartitionId first_;
-  mutable std::optional<BuildPace::Clock::time_point> began_;
 };
 
 }  // namespace
@@ -66,9 +59,10 @@ ArchiveResult<void> end_export(ArchiveClient& client, const std::string& id, uin
 }
 
 archive::Result<void> TableExporter::read(const archive::ObjectStore& store, archive::ExportFiles& files, model::Stamp time) {
-  const auto wrote = [this](archive::Result<void> done) {
+  const auto wrote = [this](archive::Result<void> done, size_t bytes) -> archive::Result<void> {
     bucket_failed_ = !done;
     ArchiveClient::add_progress(1);
+    if (done && !client_.pay(os::units_to_read(1, bytes))) return taken_over();
     return done;
   };
   const std::string folder = archive::recovery_folder(record_.uuid, timeline_.since);
@@ -84,9 +78,10 @@ archive::Result<void> TableExporter::read(const archive::ObjectStore& store, arc
     files.set_filter(std::move(*filter));
   }
   if (!record_.incremental())
-    return archive::read_moment(store, *snapshot, scratch, [&](std::string_view item) { return wrote(files.add(item)); });
+    return archive::read_moment(store, *snapshot, scratch,
+                                [&](std::string_view item) { return wrote(files.add(item), item.size()); });
   return archive::read_window(store, *snapshot, record_.from, scratch,
-                              [&](const archive::ItemChange& change) { return wrote(files.add(change)); });
+                              [&](const archive::ItemChange& change) { return wrote(files.add(change), 0); });
 }
 
 archive::Result<api::ExportOutcome> TableExporter::write(uint32_t attempt) {

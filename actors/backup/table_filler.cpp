@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "actors/backup/job_errors.h"
 #include "actors/replica/disk_guard.h"
@@ -16,7 +17,7 @@
 namespace stator::actors {
 namespace {
 
-constexpr size_t kFillBatchesMax = 4;  // while no client is active: each waits for a sync, and the processor need not
+constexpr size_t kFillBatchesMax = 4;  // under way at once, so that the CPU works while some wait for their syncs
 constexpr std::chrono::seconds kFillCallTimeout{10};
 constexpr std::chrono::seconds kFillRetryTime{60};
 constexpr std::chrono::milliseconds kFillPause{20};
@@ -47,20 +48,17 @@ bool share_a_key(std::span<const api::LoadRow> some, std::span<const api::LoadRo
 
 struct TableFiller::SentBatch {
   std::shared_ptr<const api::LoadRowsRequest> request;
-  BuildPace::Clock::time_point began;
+  JobClock::time_point began;
 
-  struct Outcome {
-    std::optional<api::Error> error;
-    BuildPace::Clock::time_point answered;
-  };
+  using Outcome = std::optional<api::Error>;
   // Of the last attempt. It is set on another thread, perhaps after the filler has given up.
   std::shared_ptr<os::OnceValue<Outcome>> outcome;
 
   void send(NodeContext& node) {
     outcome = std::make_shared<os::OnceValue<Outcome>>();
-    send_rows(node, *request, BuildPace::Clock::now() + kFillCallTimeout,
+    send_rows(node, *request, JobClock::now() + kFillCallTimeout,
               [outcome = outcome, rows = request](const api::Result<api::Answer>& result) {
-                outcome->set({result.ok() ? std::nullopt : std::optional(result.error()), BuildPace::Clock::now()});
+                outcome->set(result.ok() ? std::nullopt : std::optional(result.error()));
               });
   }
 };
@@ -89,16 +87,12 @@ ArchiveResult<bool> TableFiller::begin(bool failed) {
   return false;
 }
 
-void TableFiller::plan_next() {
-  size_t piece = cluster::kBuildItems;
-  for (room_ = 0; piece == cluster::kBuildItems && room_ < api::kLoadRowsMax; room_ += piece) piece = client_.allowance();
-  batches_max_ = room_ >= api::kLoadRowsMax ? kFillBatchesMax : 1;
-}
-
 archive::Result<void> TableFiller::add(std::string key, model::Item item) {
-  if (next_.empty()) plan_next();
-  next_.add({std::move(key), std::make_shared<const model::Item>(std::move(item))});
-  return next_.size() >= room_ || next_.full() ? send_next() : archive::Result<void>();
+  if (next_.empty()) piece_ = client_.piece();
+  api::LoadRow row{std::move(key), std::make_shared<const model::Item>(std::move(item))};
+  next_units_ += os::units_to_write(1, api::logged_bytes(row));
+  next_.add(std::move(row));
+  return next_units_ >= piece_ || next_.full() ? send_next() : archive::Result<void>();
 }
 
 archive::Result<void> TableFiller::send_next() {
@@ -108,8 +102,10 @@ archive::Result<void> TableFiller::send_next() {
   // A batch that is under way may be sent again, and would then overwrite the later item.
   const bool overlaps =
       std::ranges::any_of(under_way_, [&](const auto& other) { return share_a_key(batch->request->rows, other->request->rows); });
-  if (auto done = finish_down_to(overlaps ? 0 : batches_max_ - 1); !done) return done;
-  batch->began = BuildPace::Clock::now();
+  const size_t others_max = std::min<size_t>(piece_ / next_units_, kFillBatchesMax - 1);
+  if (auto done = finish_down_to(overlaps ? 0 : others_max); !done) return done;
+  if (!client_.pay(std::exchange(next_units_, 0))) return fill_stopped();
+  batch->began = JobClock::now();
   batch->send(client_.node());
   under_way_.push_back(std::move(batch));
   return {};
@@ -121,18 +117,14 @@ archive::Result<void> TableFiller::finish_first() {
     while (batch->outcome->wait_for(kFillPause) == nullptr) {
       if (client_.stopping()) return fill_stopped();
     }
-    const std::optional<api::Error> error = batch->outcome->get()->error;
+    const std::optional<api::Error> error = *batch->outcome->get();
     if (!error) break;
     const bool refused = error->code == api::ErrorCode::kValidation || error->code == api::ErrorCode::kResourceInUse;
     const auto timeout = error->code == api::ErrorCode::kLimitExceeded ? kNoRoomConfirmationTime : kFillRetryTime;
-    if (refused || BuildPace::Clock::now() - batch->began >= timeout) return not_loaded(with_upgrade_advice(*error));
+    if (refused || JobClock::now() - batch->began >= timeout) return not_loaded(with_upgrade_advice(*error));
     if (!client_.wait(kFillPause)) return fill_stopped();
     batch->send(client_.node());
   }
-  const auto answered = batch->outcome->get()->answered;
-  // Time that it shared with the one before counts once.
-  client_.spent(std::max(answered - std::max(batch->began, answered_), BuildPace::Clock::duration::zero()));
-  answered_ = std::max(answered_, answered);
   ArchiveClient::add_progress(batch->request->rows.size());
   under_way_.pop_front();
   return {};
@@ -159,7 +151,7 @@ ArchiveResult<void> TableFiller::finish() {
 }
 
 ArchiveResult<void> TableFiller::await_indexes() {
-  auto had_room = BuildPace::Clock::now();
+  auto had_room = JobClock::now();
   do {
     const auto state = client_.node().state();
     const model::Table* table = state->find(table_.id);
@@ -167,8 +159,8 @@ ArchiveResult<void> TableFiller::await_indexes() {
     if (table == nullptr || !table->restore || table->restore->attempt > attempt_)
       return ArchiveFailure(ArchiveError{"The table was cancelled, or another node has taken it over"});
     if (table->restore->attempt == attempt_ && api::has_built_indexes(*table)) return {};
-    if (client_.services().disk->room() >= kJobRowsRoomBytes) had_room = BuildPace::Clock::now();
-    if (BuildPace::Clock::now() - had_room >= kNoRoomConfirmationTime)
+    if (client_.services().disk->room() >= kJobRowsRoomBytes) had_room = JobClock::now();
+    if (JobClock::now() - had_room >= kNoRoomConfirmationTime)
       return ArchiveFailure(ArchiveError{.text = "The disk has no room left for the indexes above --disk-reserve", .full = true});
   } while (client_.wait(kFillPause));
   return archive_failure(fill_stopped().error);

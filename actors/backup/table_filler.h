@@ -7,7 +7,6 @@
 #include <string>
 
 #include "actors/backup/archive_client.h"
-#include "actors/runtime/build_pace.h"
 #include "api/internal/load_rows.h"
 #include "api/internal/load_steps.h"
 #include "model/table.h"
@@ -33,8 +32,6 @@ class TableFiller {
   struct SentBatch;
   // Returns whether group 0 took the step.
   ArchiveResult<bool> take_step(api::LoadStep step);
-  // Decides how many rows the next batch takes, and how many batches may be under way.
-  void plan_next();
   archive::Result<void> send_next();
   // Waits for the oldest batch under way, and sends it again where that may help.
   archive::Result<void> finish_first();
@@ -45,10 +42,9 @@ class TableFiller {
   const model::Table& table_;
   uint32_t attempt_;
   api::LoadBatch next_;
-  size_t room_ = 0;                                   // of next_
-  size_t batches_max_ = 1;                            // under way at once
+  os::WorkUnits next_units_ = 0;
+  os::WorkUnits piece_ = 0;                           // bounds next_ and the batches under way
   std::deque<std::shared_ptr<SentBatch>> under_way_;  // the oldest first; no two of them have the same key
-  BuildPace::Clock::time_point answered_;             // of the last batch that is stored
 };
 
 }  // namespace stator::actors

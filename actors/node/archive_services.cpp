@@ -33,7 +33,7 @@ storage::Result<void> adjust_start_reserve(const NodeStorage& node, uint64_t byt
 }  // namespace
 
 ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& storage, NodeContext& context,
-                                 std::shared_ptr<BuildPace> pace, monitoring::Metrics& metrics) {
+                                 monitoring::Metrics& metrics) {
   ArchiveServices services;
   const storage::DataFolder& folder = storage.store->folder();
   const std::shared_ptr<storage::FileSystem> files(std::shared_ptr<void>(), storage.files);  // not owned
@@ -59,7 +59,7 @@ ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& 
   services.scratch = {archive::files_within_budget(*files, services.disk), folder.path() + "/scratch", options.encrypted};
   services.node = &context;
   if (options.region) services.regions = options.region->transport;
-  services.pace = std::move(pace);
+  services.background = storage.background;
   services.metrics = &metrics;
   services.clock_margin_micros = options.cluster ? kLeaderClockMarginMicros : 0;
   services.interval = options.archive_interval;

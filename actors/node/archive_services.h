@@ -11,6 +11,6 @@ namespace stator::actors {
 
 // The references outlive the result.
 ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& storage, NodeContext& context,
-                                 std::shared_ptr<BuildPace> pace, monitoring::Metrics& metrics);
+                                 monitoring::Metrics& metrics);
 
 }  // namespace stator::actors

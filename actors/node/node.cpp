@@ -54,6 +54,7 @@ struct Node::Parts {
             options.cluster, options.formats_max, [this] { return storage.observer.damaged(); }, metrics),
         context(view, storage, node),
         load(view, options.read_cpu),
+        delays(view, *storage.background, options.client_delays),
         health(view, storage, options.store_failed),
         tables(view, health, streams, options.archive != nullptr || !options.cluster, ask_drained()),
         forwarder(view, storage, tables),
@@ -84,9 +85,9 @@ struct Node::Parts {
   ClusterView view;
   LocalContext context;
   LoadMonitor load;
+  DelayExchange delays;
   AgreementCheck agreement{view};
   const std::shared_ptr<JobBoard> board = std::make_shared<JobBoard>();
-  const std::shared_ptr<BuildPace> build_pace = std::make_shared<BuildPace>();
   std::shared_ptr<caf::actor_system> system;
 
   MetadataActor metadata;
@@ -164,12 +165,13 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
     p.metrics.on_collect([&journals = *journals](monitoring::Scrape& out) { journals.collect(out); });
   }
   p.replicas.emplace(options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport,
-                                                    *p.reports, p.health, p.metrics, p.build_pace, p.job_actors, *p.replicator});
+                                                    *p.reports, p.health, p.metrics, p.job_actors, *p.replicator});
   p.bootstrap.emplace(p.view, p.storage, *p.replicas, p.transport, p.health);
   p.damage.emplace(p.view, p.storage, *p.bootstrap, p.metadata);
-  p.peers.emplace(PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, *p.bootstrap, p.metadata, *p.keeper,
-                                     *p.graphs, options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr},
-                  p.works_in_place);
+  p.peers.emplace(
+      PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, *p.bootstrap, p.metadata, *p.keeper, *p.graphs,
+                         p.delays, options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr},
+      p.works_in_place);
   export_node_metrics(p.metrics, p.view, p.storage, p.board);
   p.metrics.on_collect([&replicator = *p.replicator](monitoring::Scrape& out) { replicator.collect(out); });
   return {};
@@ -195,7 +197,7 @@ void Node::start_actors(const NodeOptions& options) {
                   {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros, p.ask_drained(),
                    options.triggers, [&view = p.view] { return view.self().value; }, &p.view.idle_members});
 
-  ArchiveServices archive = archive_services(options, p.storage, p.context, p.build_pace, p.metrics);
+  ArchiveServices archive = archive_services(options, p.storage, p.context, p.metrics);
   archive.clock_runs = [&view = p.view] { return view.clock.runs(); };
   p.backup.start(runtime, archive);
   p.archive = archive;
@@ -218,6 +220,7 @@ model::Result<void, std::string> Node::enter_cluster() {
 void Node::tick(std::chrono::steady_clock::time_point now) {
   Parts& p = *parts_;
   p.health.check_store();
+  p.delays.tick(now);
   p.router->tick();  // also before there is a leader: requests that came too early end at their deadline
   if (!p.view.alone()) {
     if (p.router->has_waiting_calls()) p.view.ticks.raise();

@@ -18,9 +18,9 @@ namespace {
 constexpr size_t kReaderJobsMax = 10'000;
 
 storage::VectorServices vector_services(const NodeOptions& options, storage::Store& store, storage::StorageObserver& observer,
-                                        const DiskGuard& disk) {
+                                        const DiskGuard& disk, os::BackgroundBudget& budget) {
   const auto warn = [](const std::string& message) { spdlog::warn("{}", message); };
-  storage::VectorServices services{options.vectors, store.items(), {store.folder(), observer}, nullptr, warn};
+  storage::VectorServices services{options.vectors, store.items(), {store.folder(), observer}, nullptr, warn, &budget};
   if (options.in_memory) return services;
   services.has_room = [&store, &disk](uint64_t bytes) {
     return std::min(disk.room_for_jobs(), store.items().engine().spare_bytes()) > bytes;
@@ -54,14 +54,15 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   const auto usable_bytes = [&store = *store] { return store.items().engine().spare_bytes(); };
   disk = std::make_unique<DiskGuard>(usable_bytes, options.disk_reserve_bytes);
   (void)disk->low();  // replicas use the result of the last check
-  vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer, *disk));
+  vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer, *disk, *background));
   committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer, WakeBatch::around);
-  applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,
+  const storage::ApplierLimits applier_limits{.budget = background.get()};
+  applier = std::make_unique<storage::Applier>(store->items(), applier_limits, std::move(items_synced), observer,
                                                std::vector<storage::LogKeeper*>{&store->changes()}, WakeBatch::around);
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer,
                                                   storage::DiskWaitLimits{.memory = memory->requests});
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);
-  if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get(), memory->shares.link / 4);
+  if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get(), memory->shares.link / 4, background.get());
   return {};
 }
 
@@ -92,6 +93,7 @@ std::string NodeStorage::explain_refusal(const std::string& folder, const storag
 }
 
 void NodeStorage::stop_readers() {
+  background->stop();
   if (scrubber) scrubber->stop();
   if (readers) readers->stop();
   if (snapshots) snapshots->stop();

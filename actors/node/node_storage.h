@@ -10,6 +10,7 @@
 #include "actors/node/store_observer.h"
 #include "actors/replica/snapshot_service.h"
 #include "cluster/wire/init_messages.h"
+#include "os/background_budget.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/applier.h"
 #include "storage/log/committer.h"
@@ -52,6 +53,7 @@ class NodeStorage {
 
   StoreObserver observer;
   const std::shared_ptr<NodeMemory> memory;
+  const std::shared_ptr<os::BackgroundBudget> background = std::make_shared<os::BackgroundBudget>();
   std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
   storage::FileSystem* files = nullptr;            // the one below the store
   std::unique_ptr<storage::Store> store;

@@ -146,6 +146,10 @@ void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::Lin
     if (const auto report = cluster::decode_health_report(*body); report.ok()) parts_.health.receive(from.id, *report);
     return;
   }
+  if (kind == static_cast<uint16_t>(cluster::FrameKind::kLateRequests)) {
+    if (const auto requests = cluster::decode_late_requests(*body); requests.ok()) parts_.delays.add(*requests);
+    return;
+  }
   spdlog::debug("a message of an unknown kind is dropped kind={} node={}", kind, from.id.value);
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/metadata/metadata_actor.h"
 #include "actors/node/bootstrap.h"
+#include "actors/node/delay_exchange.h"
 #include "actors/node/forwarded_reads.h"
 #include "actors/node/health_keeper.h"
 #include "actors/node/leader_reports.h"
@@ -30,6 +31,7 @@ class PeerHandler final : public net::LinkHandler {
     MetadataActor& metadata;
     HealthKeeper& health;
     GraphHandover& graphs;
+    DelayExchange& delays;
     monitoring::AuditLog* audit = nullptr;  // for operators' commands; null in tests
   };
   // `in_place`: the link's thread also does what follows from messages and writes (actors/replica/turn_pass.h).

@@ -11,20 +11,6 @@
 #include "cluster/items/item_machine.h"
 
 namespace stator::actors {
-namespace {
-
-// Clients of a partition that is led elsewhere wait for this node's disk too, so builds and loads here must leave them room.
-// REQUIRES: `port` still has what was applied before.
-bool follows_client_writes(const cluster::Replica& replica, const PartitionPort& port) {
-  if (replica.serving() || replica.applied_index() == port.applied.load(std::memory_order_relaxed)) return false;
-  const model::Table* table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
-  if (table == nullptr || table->restore || table->index_of) return false;
-  // A build writes entries of its own, which never change the number of items.
-  const bool builds = table->time_to_live.enabled || std::ranges::any_of(table->global_indexes, &model::GlobalIndex::backfilling);
-  return !builds || replica.applied_state().items != port.items.load(std::memory_order_relaxed);
-}
-
-}  // namespace
 
 void announce_synced_items(const ClusterView& view, NodeHealth& health,
                            const storage::Result<std::vector<storage::SyncedIndex>>& synced) {
@@ -138,7 +124,6 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     const uint64_t before = port->changes.exchange(changes, std::memory_order_relaxed);
     if (changes != before && replica.serving())
       parts_.metrics.stream_records_written_total.Increment(static_cast<double>(changes - before));
-    if (follows_client_writes(replica, *port)) port->upkeep->client_called();
     port->items.store(replica.applied_state().items, std::memory_order_relaxed);
     port->bytes.store(replica.applied_state().bytes, std::memory_order_relaxed);
     port->set_local_counts(replica.applied_state().local_indexes);

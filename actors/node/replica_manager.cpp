@@ -222,7 +222,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   port->room = std::make_shared<ReplicaRoom>(*parts_.storage.disk);
   const model::Table* applied_table = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).table();
   port->held->deleted = applied_table != nullptr && applied_table->deleted != model::Stamp{};
-  port->upkeep = std::make_shared<UpkeepPort>(mailbox, *parts_.build_pace, partition.range_epoch);
+  port->upkeep = std::make_shared<UpkeepPort>(mailbox, partition.range_epoch);
   if (partition.split) parts_.router.expect_splits();  // it began before a restart, perhaps with other settings
   // Before reconcile() can find the port and undo these.
   if (!view_.alone()) awake_.add(port);
@@ -262,7 +262,7 @@ void ReplicaManager::keep_closed(const cluster::Partition& partition, const mode
   auto port = std::make_shared<PartitionPort>(state, *parts_.storage.readers, mailbox);
   port->damaged = true;
   port->room = std::make_shared<ReplicaRoom>(*parts_.storage.disk);
-  port->upkeep = std::make_shared<UpkeepPort>(mailbox, *parts_.build_pace, partition.range_epoch);
+  port->upkeep = std::make_shared<UpkeepPort>(mailbox, partition.range_epoch);
   if (view_.replicas.opened(partition, port).value_or(false)) reconcile(nullptr);
   parts_.health.check_serving();
 }
@@ -344,7 +344,7 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   monitoring::Metrics& metrics = parts_.metrics;
   const auto deadline = [] { return std::chrono::steady_clock::now() + kUpkeepCallTimeout; };
   UpkeepServices services{
-      parts_.storage.store->items(), *parts_.storage.readers, view_.standstill, {}, {}, parts_.build_pace, {}, {}};
+      parts_.storage.store->items(), *parts_.storage.readers, view_.standstill, {}, {}, parts_.storage.background.get(), {}, {}};
   services.lanes = &parts_.lanes;
   services.index_memory = parts_.storage.memory->indexes;
   services.lane_memory = parts_.storage.memory->regions;

@@ -38,7 +38,6 @@ class ReplicaManager {
     LeaderReports& reports;
     NodeHealth& health;
     monitoring::Metrics& metrics;
-    std::shared_ptr<BuildPace> build_pace;
     std::vector<JobActor*> job_actors;  // they get StateChanged
     LaneServices& lanes;
   };

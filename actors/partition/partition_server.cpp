@@ -170,7 +170,6 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (port->damaged) [[unlikely]] return done(api::internal_error("The partition is damaged on disk; see the server's log"));
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
   if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
-  if (call->properties().counts_as_client) port->upkeep->client_called();
   using Task = api::PartitionTask;
   switch (call->task()) {
     case Task::kIndexWrite:
@@ -375,7 +374,6 @@ void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, con
 void PartitionServer::read_here(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call,
                                 net::Done done, RequestBatch* batch) {
   STATOR_ASSERT(!call->writes(), "a write goes to the leader");
-  port.upkeep->client_called();
   if (insights_.on()) done = insights_.counting(call, std::move(done));
   port.read_here(read_job(port, call, std::move(done)), batch);
 }

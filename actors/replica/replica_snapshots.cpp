@@ -120,6 +120,11 @@ void ReplicaSnapshots::applied() {
 
 void ReplicaSnapshots::read_piece() {
   if (!sending_->ready || sending_->reading) return;
+  const auto resume = [this] {
+    if (sending_ && sending_->awaits_budget) read_piece();
+  };
+  sending_->awaits_budget = !pacer_.try_start(back(resume));
+  if (sending_->awaits_budget) return;
   sending_->reading = true;
   const raft::SnapshotRequest request = sending_->request;
   const bool accepted = service_->try_submit(
@@ -135,6 +140,7 @@ void ReplicaSnapshots::send_piece(const raft::SnapshotRequest& request,
   if (!is_current(request)) return;
   sending_->reading = false;
   if (!piece.ok()) return give_up(request, piece.error().text());
+  pacer_.spend(os::units_to_read(0, piece->bytes->size()));
   if (sending_->request.offset != request.offset) return read_piece();  // another one is wanted by now
   const storage::PartitionState& state = sending_->reader->state();
   const raft::SnapshotMeta meta{state.applied.index, state.applied.term, state.applied.membership};

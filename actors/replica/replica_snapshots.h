@@ -64,6 +64,7 @@ class ReplicaSnapshots {
     std::shared_ptr<storage::SnapshotReader> reader;  // null: being opened
     bool ready = false;                               // the replica has applied what the reader sees
     bool reading = false;
+    bool awaits_budget = false;
   };
   // Alive as long as a piece of it is being written.
   struct Incoming {
@@ -99,6 +100,7 @@ class ReplicaSnapshots {
   storage::Store& store_;
   storage::Applier& applier_;
   SnapshotService* const service_;
+  os::Pacer pacer_{service_ != nullptr ? service_->budget() : nullptr, os::BackgroundClass::kRepair};
   const storage::ReplicaAddress address_;
   const std::shared_ptr<ReplicaMailbox> mailbox_;
   cluster::Replica& replica_;

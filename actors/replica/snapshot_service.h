@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "actors/replica/disk_guard.h"
+#include "os/background_budget.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/snapshot_stream.h"
 
@@ -20,8 +21,11 @@ namespace stator::actors {
 class SnapshotService {
  public:
   // `disk`: outlives this; null: there is always room for what comes.
-  explicit SnapshotService(DiskGuard* disk = nullptr, uint64_t window_bytes = storage::kSnapshotWindowBytesMax)
-      : disk_(disk), window_bytes_(std::min<uint64_t>(window_bytes, storage::kSnapshotWindowBytesMax)) {}
+  explicit SnapshotService(DiskGuard* disk = nullptr, uint64_t window_bytes = storage::kSnapshotWindowBytesMax,
+                           os::BackgroundBudget* budget = nullptr)
+      : disk_(disk), budget_(budget), window_bytes_(std::min<uint64_t>(window_bytes, storage::kSnapshotWindowBytesMax)) {}
+
+  os::BackgroundBudget* budget() const { return budget_; }
 
   // Runs the job on the snapshots' thread. False where too many wait, or the node stops.
   [[nodiscard]] bool try_submit(std::function<void()> job) { return thread_.try_submit(std::move(job)); }
@@ -56,6 +60,7 @@ class SnapshotService {
   static constexpr size_t kJobsMax = 10'000;  // a piece a replica, coming or going
 
   DiskGuard* const disk_;
+  os::BackgroundBudget* const budget_;
   const uint64_t window_bytes_;
   const std::shared_ptr<const void> receivers_ = std::make_shared<char>();
   std::mutex mutex_;

@@ -19,18 +19,17 @@ namespace stator::actors {
 // Items that are read together, until their index has them and the place behind them is written.
 struct BuildPiece {
   BuildTarget target;
-  size_t items_max = 0;
+  os::WorkUnits units_max = 0;
   cluster::BuildPlace from = {};
   cluster::BuildPlace to = {};
   std::vector<model::RowWrite> rows = {};
-  UpkeepTime began = {};
+  os::WorkUnits units = 0;
 };
 
 namespace {
 
-// While no client is active, a piece is several batches, which are written side by side.
-constexpr size_t kIdleBuildItems = 16 * cluster::kBuildItems;
-constexpr size_t kIdleBuildBytes = 2 * kUpkeepBytes;
+constexpr size_t kBuildPieceBytesMax = 2 * kUpkeepBytes;
+constexpr size_t kBuildExpiryRowsMax = 1024;  // they go into one log entry
 
 // Reads on behind `piece.from`, within the partition's range. Appends what the index is to be told to `entries`, and what is to
 // be written here to the piece. False where that failed.
@@ -42,26 +41,30 @@ bool read_for_build(const LedPartition& partition, const model::KeyRange& range,
   cluster::BuildPlace& place = piece.to;
   const std::string from = place.cursor.empty() ? range.from : place.cursor + '\0';
   auto items = partition.services.items.scan(partition.space, model::RowKind::kItem, {from, range.to}, {.fill_cache = false});
-  // The rows of a time to live go into one log entry.
-  const bool large = index != nullptr && piece.items_max == kIdleBuildItems;
-  const size_t items_max = large ? piece.items_max : std::min(piece.items_max, 4 * cluster::kBuildItems);
-  const size_t bytes_max = large ? kIdleBuildBytes : kUpkeepBytes;
   size_t bytes = 0;
-  for (size_t read = 0; items.valid() && read < items_max && bytes < bytes_max; items.next(), ++read) {
+  const auto has_room = [&] {
+    return piece.units < piece.units_max && bytes < kBuildPieceBytesMax && piece.rows.size() < kBuildExpiryRowsMax;
+  };
+  for (; items.valid() && has_room(); items.next()) {
     place.cursor = items.key();
     bytes += items.value().size();
+    piece.units += os::units_to_read(1, items.value().size());
     auto item = decode_item(place.cursor, items.value());
     if (!item.ok()) return false;
     if (!*item) continue;
     ++place.read;
     if (index == nullptr) {
-      if (const auto expiry = model::expiry_seconds(partition.table->time_to_live, (*item)->item))
+      if (const auto expiry = model::expiry_seconds(partition.table->time_to_live, (*item)->item)) {
         piece.rows.push_back({model::RowKind::kTtl, model::encode_expiry_key(*expiry, place.cursor), std::string()});
+        piece.units += os::units_to_write(1, place.cursor.size());
+      }
       continue;
     }
     if (auto entry = model::index_entry(*partition.table, *index, (*item)->item)) {
       // A vector that is packed in its item takes more room in the entry of a secondary index.
-      bytes += std::max(model::item_payload_bytes(entry->item), items.value().size()) - items.value().size();
+      const size_t entry_bytes = model::item_payload_bytes(entry->item);
+      bytes += std::max(entry_bytes, items.value().size()) - items.value().size();
+      piece.units += os::units_to_write(1, entry_bytes);
       entries.add({std::move(entry->key), std::make_shared<const model::Item>(std::move(entry->item)), (*item)->version});
     } else if (model::check_index_keys(only, (*item)->item)) {
       ++place.skipped;
@@ -80,7 +83,6 @@ void send_build_piece(const LedPartition& partition, BuildPiece piece, ReturnToT
   if (!stored.ok()) return finish(std::nullopt);
   piece.from = piece.to = cluster::decode_build_place(*stored, piece.target.generation);
   if (piece.from.done) return finish(std::move(piece));
-  piece.began = UpkeepClock::now();
   const model::Stamp now{wall_clock_micros()};  // before the items are read, so that no entry seems newer than it is
   api::LoadBatch entries;
   if (!read_for_build(partition, state->applied.range, piece, entries)) return finish(std::nullopt);
@@ -89,11 +91,8 @@ void send_build_piece(const LedPartition& partition, BuildPiece piece, ReturnToT
   const auto request = entries.take(model::index_table_name(partition.table->name, index.name), index.id);
   request->read = now;
   // What the index refuses is read and sent again: an entry that it has changes nothing there.
-  auto loaded = [pace = services.pace, piece = std::move(piece),
-                 finish = std::move(finish)](const api::Result<api::Answer>& result) {
-    if (result.ok()) return finish(piece);
-    pace->spent(UpkeepClock::now() - piece.began);
-    finish(std::nullopt);
+  auto loaded = [piece = std::move(piece), finish = std::move(finish)](const api::Result<api::Answer>& result) {
+    finish(result.ok() ? std::optional(piece) : std::nullopt);
   };
   services.load_entries(*request, std::move(loaded));
 }
@@ -122,13 +121,8 @@ std::optional<BuildTarget> IndexBuilder::unbuilt() const {
   return table.time_to_live.enabled && !built_.contains(expiry) ? std::optional(expiry) : std::nullopt;
 }
 
-bool IndexBuilder::take_budget(UpkeepTime now) {
-  build_items_ = services_.pace->items(now);
-  // Each piece waits for two commits, so it takes several allowances while no client holds them down.
-  for (size_t whole = cluster::kBuildItems; build_items_ == whole && whole < kIdleBuildItems; whole += cluster::kBuildItems) {
-    if (services_.pace->items(now) == cluster::kBuildItems) build_items_ += cluster::kBuildItems;
-  }
-  return build_items_ != 0;
+bool IndexBuilder::has_budget() {
+  return pacer_.try_start(leader_.bind([] {}));
 }
 
 // Of an index whose items of before are still being read nobody expects to see what was written.
@@ -158,7 +152,7 @@ uint64_t IndexBuilder::remaining() const {
 
 void IndexBuilder::build(StepDone done) {
   os::MemoryQueue& memory = *services_.index_memory;
-  on_reader(memory, send_build_piece, {*unbuilt(), build_items_},
+  on_reader(memory, send_build_piece, {*unbuilt(), pacer_.piece()},
             [this, done = std::move(done)](std::optional<BuildPiece> piece) {
               if (!piece) return done(false);
               if (piece->from.done) return done(finish(piece->target, piece->from));
@@ -169,11 +163,11 @@ void IndexBuilder::build(StepDone done) {
 // The index has all of the piece: the next one, of this leader or another, goes on behind it.
 void IndexBuilder::store_place(BuildPiece piece, const StepDone& done) {
   const uint16_t number = piece.target.number;
+  pacer_.spend(piece.units);
   std::vector<model::RowWrite> rows = std::exchange(piece.rows, {});
   rows.push_back(
       {model::RowKind::kBuild, cluster::build_key(number), cluster::encode_build_place(piece.target.generation, piece.to)});
   write_rows(std::move(rows), [this, piece = std::move(piece), number, done](bool written) {
-    services_.pace->spent(UpkeepClock::now() - piece.began);
     done(written);
     if (!written || number == 0) return;
     services_.build_read(piece.to.read - piece.from.read, piece.to.skipped - piece.from.skipped);

@@ -36,8 +36,8 @@ class IndexBuilder : public UpkeepTask {
   uint64_t remaining() const;
 
   UpkeepTime due() const { return unbuilt() ? next_try_ : kNeverDue; }
-  // Takes the next piece's share of the budget of the node's builds. False if there is none now.
-  bool take_budget(UpkeepTime now);
+  // Whether the node's budget allows the next piece. If not, the leader gets a turn as soon as it does.
+  bool has_budget();
   // Builds the next piece, or reports that none is left.
   void build(StepDone done);
 
@@ -50,7 +50,7 @@ class IndexBuilder : public UpkeepTask {
   bool finish(BuildTarget target, const cluster::BuildPlace& place);
 
   IndexFeeder& feeder_;
-  size_t build_items_ = 0;                          // that the next piece may read
+  os::Pacer pacer_{services_.background, os::BackgroundClass::kJob};
   UpkeepTime next_try_ = kDueNow;                   // later if group 0 did not accept that an index is built
   bool reporting_begun_ = false;                    // group 0 has not answered yet that it knows of the first piece
   std::map<uint16_t, cluster::BuildPlace> builds_;  // of indexes, as known here

@@ -18,31 +18,30 @@ struct LaneOutcome {
   LaneRead read = LaneRead::kFailed;
   cluster::BatchEnd end;
   std::optional<model::Result<uint32_t, std::string>> conflicts;  // the region's answer; nothing if no row was sent
+  os::WorkUnits scanned = 0;
 };
 
 namespace {
 
-// A resync only reads here, and waits a round trip between regions for each piece. So its pieces are larger than an index
-// build's.
-constexpr size_t kResyncRowsPerBuildItem = 4;
+constexpr size_t kResyncRowsMax = 1024;
 // Each tick costs the partition a turn. The other regions' reports, which it would look at, arrive only once a second.
 constexpr std::chrono::milliseconds kRestingLaneTick{950};
 constexpr size_t kLaneLogReadBytes = 256 * 1024;
 
 cluster::LaneTime lane_time() { return {steady_micros(), model::Stamp{wall_clock_micros()}}; }
 
-LaneRead read_lane_rows(const LedPartition& partition, const cluster::BatchPlan& plan, cluster::BatchBuilder& builder) {
+LaneRead read_lane_rows(const LedPartition& partition, const cluster::BatchPlan& plan, cluster::BatchBuilder& builder,
+                        os::WorkUnits& scanned) {
   if (!builder.wants_row()) return LaneRead::kDone;
   const UpkeepServices& services = partition.services;
-  const auto began = BuildPace::Clock::now();
   storage::RecordIterator rows(services.items, partition.space, *plan.scan);
   if (!services.items.is_live(partition.id, partition.space)) return LaneRead::kFailed;
   for (; rows.valid() && builder.wants_row(); rows.next()) {
+    scanned += os::units_to_read(1, rows.value().size());
     if (builder.add_row(rows.key(), rows.value())) continue;
     services.items.tell_damage("an item that is to be replicated is damaged");
     return LaneRead::kFailed;
   }
-  services.pace->spent(BuildPace::Clock::now() - began);
   if (!rows.status().ok()) return LaneRead::kFailed;
   if (!rows.valid()) builder.end_scan();
   return LaneRead::kDone;
@@ -73,10 +72,11 @@ LaneRead read_lane_log(const LedPartition& partition, cluster::BatchBuilder& bui
 
 void send_lane_batch(const LedPartition& partition, const cluster::BatchPlan& plan, ReturnToTask<LaneOutcome> finish) {
   cluster::BatchBuilder builder(*partition.table, plan);
-  LaneRead read = read_lane_rows(partition, plan, builder);
+  os::WorkUnits scanned = 0;
+  LaneRead read = read_lane_rows(partition, plan, builder, scanned);
   if (read == LaneRead::kDone) read = read_lane_log(partition, builder);
   const std::string& region = partition.table->replication->find(plan.member)->region;
-  LaneOutcome outcome{region, read, builder.end(), std::nullopt};
+  LaneOutcome outcome{region, read, builder.end(), std::nullopt, scanned};
   if (read != LaneRead::kDone || builder.rows() == 0) return finish(std::move(outcome));
   auto sent = [outcome = std::move(outcome), finish = std::move(finish)](model::Result<uint32_t, std::string> conflicts) mutable {
     outcome.conflicts = std::move(conflicts);
@@ -161,10 +161,14 @@ cluster::PartitionReport LaneSender::report() const {
 }
 
 void LaneSender::start_batches() {
-  const auto scan_rows = [this] { return kResyncRowsPerBuildItem * services_.pace->items(BuildPace::Clock::now()); };
+  const auto scan_rows = [this]() -> size_t {
+    if (!pacer_.try_start(leader_.bind([this] { start_batches(); }))) return 0;
+    return std::min<size_t>(kResyncRowsMax, pacer_.piece() / os::units_to_read(1, 0));
+  };
   os::MemoryQueue& memory = *services_.lane_memory;
   for (const cluster::BatchPlan& plan : lanes_->plan(scan_rows, lane_time())) {
     on_reader(memory, send_lane_batch, plan, [this, ticket = plan.ticket](const std::optional<LaneOutcome>& outcome) {
+      if (outcome) pacer_.spend(outcome->scanned);
       cluster::Lane* lane = lanes_->lane_of(ticket);
       if (lane == nullptr) return;  // it no longer waits for this batch
       end_batch(*lane, outcome.value_or(LaneOutcome{}));

@@ -34,6 +34,7 @@ class LaneSender : public UpkeepTask {
   void log_outcome(const cluster::Lane& lane, const LaneOutcome& outcome);
 
   IndexFeeder& feeder_;
+  os::Pacer pacer_{services_.background, os::BackgroundClass::kJob};  // of resyncs
   TombstoneCounter tombstones_{partition_, replica_};
   UpkeepTime ticked_{};
   cluster::AppliedView view_;

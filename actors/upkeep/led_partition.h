@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "actors/replica/replica_input.h"
-#include "actors/runtime/build_pace.h"
 #include "actors/upkeep/standstill_watch.h"
 #include "api/internal/load_rows.h"
 #include "api/internal/transaction_step.h"
 #include "cluster/replica/replica.h"
 #include "model/table.h"
 #include "net/gateway/dispatcher.h"
+#include "os/background_budget.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/item_store.h"
 
@@ -28,8 +28,7 @@ namespace stator::actors {
 
 class LaneServices;
 
-inline constexpr size_t kUpkeepRows =
-    256;  // of marks; of builds: cluster/items/build_budget.h, of what expires: cluster/items/sweep_plan.h
+inline constexpr size_t kUpkeepRows = 256;  // of marks; of what expires: cluster/items/sweep_plan.h
 inline constexpr size_t kUpkeepBytes = 1024 * 1024;
 // Between two tries of a step that failed.
 inline constexpr std::chrono::milliseconds kUpkeepPause{100};
@@ -45,8 +44,7 @@ struct UpkeepServices {
   // Takes entries to the partitions of indexes, and what was found out to group 0.
   std::function<void(api::RequestPtr, net::Done)> write_indexes;
   std::function<void(std::shared_ptr<api::Request>, net::Done)> tell_tables;
-  // How fast builds go, over all partitions of the node.
-  std::shared_ptr<BuildPace> pace;
+  os::BackgroundBudget* background;
   // Items that a build of an index has read, and those of them that it skipped: an attribute cannot be the index's key.
   std::function<void(uint64_t read, uint64_t skipped)> build_read;
   // Whether this node's clock is good enough to say that an item's time has come.

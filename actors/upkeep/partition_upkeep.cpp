@@ -132,12 +132,11 @@ void PartitionUpkeep::start_steps(UpkeepTime now, UpkeepTime& next_tick) {
   // The rest take turns, because under steady writes there are always marks.
   const bool marks = is_due(feeder_.due(now));
   const bool builds = is_due(builder_.due());
-  if (builds && (!marks || builds_turn_) && builder_.take_budget(now)) {
+  if (builds && (!marks || builds_turn_) && builder_.has_budget()) {
     builds_turn_ = false;
     return builder_.build(begin_step(main_, "Building an index"));
   }
-  if (marks) return feeder_.feed(begin_step(main_, "Updating a global index"));
-  if (builds) next_tick = kDueNow;  // it waits for its budget
+  if (marks) feeder_.feed(begin_step(main_, "Updating a global index"));
 }
 
 StepDone PartitionUpkeep::begin_step(Track& track, const char* name) {

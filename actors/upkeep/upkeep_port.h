@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "actors/replica/replica_input.h"
-#include "actors/runtime/build_pace.h"
 #include "cluster/regions/reports.h"
 #include "os/published.h"
 
@@ -27,9 +26,9 @@ inline constexpr uint64_t kMarksMax = 100'000;
 
 class UpkeepPort : public std::enable_shared_from_this<UpkeepPort> {
  public:
-  // `pace` outlives all requests. `range_epoch` is the one that group 0 knows.
-  UpkeepPort(std::shared_ptr<ReplicaMailbox> mailbox, BuildPace& pace, uint32_t range_epoch)
-      : mailbox_(std::move(mailbox)), pace_(pace), known_range_epoch_(range_epoch) {}
+  // `range_epoch` is the one that group 0 knows.
+  UpkeepPort(std::shared_ptr<ReplicaMailbox> mailbox, uint32_t range_epoch)
+      : mailbox_(std::move(mailbox)), known_range_epoch_(range_epoch) {}
 
   // Sends UpkeepTick if something is due and no tick is pending, so that an idle partition costs no turn.
   void tick(UpkeepTime now);
@@ -43,8 +42,6 @@ class UpkeepPort : public std::enable_shared_from_this<UpkeepPort> {
   bool has_full_backlog() const { return marks() > kMarksMax; }
   // A bulk put is faster than the indexes, and must leave room for the writes of clients.
   bool has_room_for_bulk_put() const { return marks() <= kMarksMax / 4; }
-  // Index builds slow down while clients are active.
-  void client_called() { pace_.client_called(); }
   // For a deleted table, the keys under which all transactions have ended. This stays true after the term.
   std::optional<model::KeyRange> drained() const { return *drained_.get(); }
   // For a global table, an encoded cluster::PartitionReport.
@@ -61,7 +58,6 @@ class UpkeepPort : public std::enable_shared_from_this<UpkeepPort> {
   friend class PartitionUpkeep;
 
   const std::shared_ptr<ReplicaMailbox> mailbox_;
-  BuildPace& pace_;
   std::atomic<uint32_t> known_range_epoch_;
   std::atomic<UpkeepTime> next_tick_{kNeverDue};
   std::atomic<const char*> failed_step_{nullptr};

@@ -66,7 +66,7 @@ struct OperationProperties {
   Declared<bool> regional;
   // It may change a global table's definition, once the regions have agreed (api/regions/proposal.h).
   Declared<bool> agreed;
-  // Index builds and loads slow down while such requests arrive.
+  // Background work slows down while such requests are late.
   Declared<bool> counts_as_client;
   // Contributor Insights count its keys.
   Declared<bool> counts_keys;

@@ -1,4 +1,4 @@
-// The body of a frame of the kind FrameKind::kHealth.
+// The bodies of frames of the kinds FrameKind::kHealth and FrameKind::kLateRequests.
 #include "cluster/wire/health_report.h"
 
 #include "cluster/log/body_codec.h"
@@ -32,6 +32,22 @@ model::Result<HealthReport, WireError> decode_health_report(std::string_view bod
                         .wants_reports = in.getWantsReports(),
                         .wants_syncs = in.getWantsSyncs(),
                         .disk_exhausted = in.getDiskExhausted()};
+  });
+}
+
+std::string encode_late_requests(model::LateRequests requests) {
+  capnp::MallocMessageBuilder message(4);
+  auto out = message.initRoot<schemas::LateRequests>();
+  out.setLate(requests.late);
+  out.setAll(requests.all);
+  return flatten(message);
+}
+
+model::Result<model::LateRequests, WireError> decode_late_requests(std::string_view body) {
+  using model::LateRequests;
+  return decode_body<LateRequests>(body, WireError{}, [](BodyReader& reader) -> model::Result<LateRequests, WireError> {
+    const auto in = reader.root<schemas::LateRequests>();
+    return LateRequests{.late = in.getLate(), .all = in.getAll()};
   });
 }
 

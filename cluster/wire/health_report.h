@@ -9,6 +9,7 @@
 
 #include "cluster/wire/request_wire.h"
 #include "cluster/wire/verdict.h"
+#include "model/work.h"
 
 namespace stator::cluster {
 
@@ -29,5 +30,8 @@ struct HealthReport {
 
 std::string encode_health_report(const HealthReport& report);
 model::Result<HealthReport, WireError> decode_health_report(std::string_view body);
+
+std::string encode_late_requests(model::LateRequests requests);
+model::Result<model::LateRequests, WireError> decode_late_requests(std::string_view body);
 
 }  // namespace stator::cluster

@@ -35,6 +35,7 @@ enum class FrameKind : uint16_t {
   kRaft = 1,           // one-way: raft_messages.h
   kReport = 2,         // one-way: Report
   kHealth = 8,         // one-way: health_report.h
+  kLateRequests = 9,   // one-way: health_report.h
   kGraphs = 12,        // request and response: graph_messages.h
   kForward = 16,       // request: Forward; response: Answered
   kBarrier = 17,       // request: nothing; response: an index

@@ -289,6 +289,7 @@ void Gateway::execute(Exchange exchange, const ServedOperation& served, api::Req
   CallContext context = this->context(exchange, start);
   context.authorized_tables = std::move(authorized_tables);
   std::string& body = exchange.request().body;
+  exchange.trace()->set_bytes(body.size());
   const bool keeps_body = options_.explains_requests && body.size() <= kExplainedBodyBytesMax;
   if (needs_body(dispatcher_, *served.operation)) {
     if (keeps_body) exchange.charge_always(body.size());

@@ -110,6 +110,24 @@ void GatewayMetrics::count_request(const ServedOperation& served, const api::Req
   count_outcome(&served, &request, outcome, seconds, tables_of_parts(*served.operation, request, parts));
 }
 
+void GatewayMetrics::count_delay(const ServedOperation& served, const os::RequestTrace& trace, uint64_t bytes,
+                                 os::WorkClock::time_point end) const {
+  if (options_.delays == nullptr || !served.client_work || trace.injected_micros() != 0) return;
+  using enum model::RequestPhase;
+  const model::RequestTimes times = trace.times(end);
+  const auto time_in = [&](model::RequestPhase phase) { return std::chrono::microseconds(times.micros_in(phase)); };
+  os::TimedRequest request{.bytes = trace.bytes() + bytes, .queued = time_in(kQueue)};
+  // Pages and searches have no usual duration, because their size does not tell how much they have read.
+  if (served.client_work == model::WorkClass::kItem) {
+    constexpr uint64_t kOperationsMax = 1024;
+    const uint64_t route = trace.place().value_or(os::RequestPlace{}).node * 4 + (times.micros_in(kForwarding) != 0 ? 2 : 0) +
+                           (times.micros_in(kReplication) != 0 ? 1 : 0);
+    request.kind = (route + 1) * kOperationsMax + served.counted_as;
+    request.served = time_in(kForwarding) + time_in(kReplication) + time_in(kDisk);
+  }
+  options_.delays->add(request, end);
+}
+
 void GatewayMetrics::record(Exchange& exchange, const CallOutcome& outcome, std::string_view id, uint16_t status) const {
   const os::RequestTrace& trace = *exchange.trace();
   if (options_.request_log == nullptr || !options_.request_log->wants(outcome.failed, outcome.end - trace.start())) return;

@@ -13,6 +13,7 @@
 #include "api/operation.h"
 #include "net/gateway/access_guard.h"
 #include "net/http/web_origin.h"
+#include "os/client_delays.h"
 
 namespace stator::net {
 
@@ -44,6 +45,7 @@ struct GatewayOptions {
   RegionGate* regions = nullptr;             // null: the server is no region. Outlives the gateway
   RecentRequests* recent = nullptr;          // null: there is no console. Outlives the gateway
   RequestLog* request_log = nullptr;         // null: no request is recorded. Outlives the gateway
+  os::ClientDelays* delays = nullptr;        // null: no request is timed. Outlives the gateway
   bool explains_requests = false;            // whether records get their RequestDetails, as under --dev
   std::function<bool()> healthy = {};        // what a GET answers; empty: always. Any thread
   std::function<bool()> routable = {};       // whether load balancers should send clients here; empty: always. Any thread

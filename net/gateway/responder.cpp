@@ -81,6 +81,7 @@ void Responder::answer(Exchange exchange, const ServedOperation& served, const a
   const CallOutcome outcome{served.operation->name(), &request, &answer};
   const std::chrono::duration<double> taken = outcome.end - start;
   metrics_.count_answer(served, request, answer, taken.count());
+  metrics_.count_delay(served, *exchange.trace(), body.size(), outcome.end);
   HttpResponse response;
   response.content_type = answer_type(exchange.request());
   response.body = std::move(body);

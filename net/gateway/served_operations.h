@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "api/access/rule.h"
+#include "model/work.h"
 #include "monitoring/metrics.h"
 #include "net/gateway/gateway_options.h"
 
@@ -18,6 +19,7 @@ struct ServedOperation {
   const access::Rule* rule;  // null in tests only: then no user may call it
   monitoring::RequestCounts::OperationId counted_as;
   bool is_search;
+  std::optional<model::WorkClass> client_work;  // empty unless background work gives way to it
 };
 
 class ServedOperations {

@@ -137,6 +137,7 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   options.reader_threads = plan.reader_threads;
   options.search_threads = plan.search_threads;
   options.memory = std::make_shared<actors::NodeMemory>(plan.memory);
+  options.client_delays = std::make_shared<os::ClientDelays>();
   options.vectors = {plan.memory.vectors, config.vector_graph_min, plan.search_threads};
   options.store.items.write_buffer_bytes = plan.write_buffer_bytes;
   options.store.items.block_cache_bytes = plan.block_cache_bytes;
@@ -409,6 +410,7 @@ class ServerProcess {
     options.workers = plan_.http_threads;
     options.regions = regions_.gate();
     options.request_log = &request_log_;
+    options.delays = node_options_.client_delays.get();
     options.explains_requests = config_.dev;
     options.recent = &console_->requests();
     // Scripts wait for each node to answer here before they start the next one, or form the cluster.

@@ -13,7 +13,6 @@ namespace {
 
 // Rows that were applied stay in memory for so long at most. Spaces are also dropped by threads that do not wake this one.
 constexpr std::chrono::milliseconds kWriteBackPause{1'000};
-constexpr int kBusyPauses = 10;  // between two deletions while there is other work
 
 Error stopped_applier() { return Error{ErrorCode::kClosed, "The applier has stopped", {}}; }
 
@@ -31,7 +30,7 @@ Applier::Applier(ItemStore& items, ApplierLimits limits, ItemsSynced on_synced, 
       observer_(observer),
       keepers_(std::move(keepers)),
       scope_(scope),
-      compactor_(items),
+      compactor_(items, {.budget = limits.budget}),
       thread_([this] {
         name_this_thread("applier");
         run();
@@ -79,7 +78,7 @@ bool Applier::try_apply_now(ApplyBatch& batch, Result<void>& outcome) {
     if (!idle) return false;
     if (items_.needs_write_back() || begin < pacer_.next_write()) return false;
     pacer_.wrote(bytes, begin);
-    lent_ = was_lent_ = true;
+    lent_ = true;
   }
   outcome = write(std::span(&batch, 1));
   if (outcome.ok()) observer_.items_apply(seconds_since(begin), 1, batch.rows.size(), bytes);
@@ -179,7 +178,7 @@ bool Applier::sync_is_due() const {
 void Applier::run() {
   auto looked_at = std::chrono::steady_clock::now();  // for what is due, where nobody asked
   while (true) {
-    bool stopping = false, idle = false;
+    bool stopping = false;
     {
       std::unique_lock lock(mutex_);
       const auto wanted = [this] {
@@ -199,7 +198,6 @@ void Applier::run() {
       looked_at = std::chrono::steady_clock::now();
       busy_ = true;
       stopping = stopping_;
-      idle = !std::exchange(was_lent_, false);
     }
     Taken taken = take();
     if (taken.batches.empty()) {
@@ -208,7 +206,7 @@ void Applier::run() {
       apply(taken);
     }
     if (taken.sync) sync(taken);
-    if (!stopping) delete_some(idle && taken.batches.empty() && !taken.sync);
+    if (!stopping) delete_some();
     run_room_callbacks();
     std::lock_guard lock(mutex_);
     busy_ = false;
@@ -306,10 +304,14 @@ void Applier::throttle() {
   observer_.items_throttled(seconds_since(begin));
 }
 
-void Applier::delete_some(bool idle) {
+void Applier::delete_some() {
   using Clock = std::chrono::steady_clock;
-  if (!idle && Clock::now() < deleted_at_ + kBusyPauses * limits_.delete_pause) return;
+  if (Clock::now() < deleted_at_ + limits_.delete_pause) return;
   if (failure() || !items_.has_dropped_rows()) return;
+  if (!compactor_.is_short_of_space()) {
+    if (deletions_.pause().count() != 0) return;
+    deletions_.spend(2 * os::units_to_read(limits_.delete_rows, 0));  // each row is read, and only its key is written
+  }
   auto more = items_.delete_dropped_rows(limits_.delete_rows);
   deleted_at_ = Clock::now();
   if (!more) return fail(more.error());

@@ -1,7 +1,7 @@
 // Applier: applies to items/, on a thread of its own, or, where that has nothing to do, on the thread that has something to
 // apply (two wake-ups less for a small batch). Its thread writes back to LevelDB what was applied, holds back by level-0 files
 // before LevelDB would stop, syncs now and then so that logs can be cut and what is too old
-// forgotten, and deletes dropped spaces: when idle, and slowly where it never is.
+// forgotten, and deletes dropped spaces within the budget of background work.
 #pragma once
 
 #include <chrono>
@@ -41,7 +41,8 @@ struct ApplierLimits {
   std::chrono::milliseconds last_sync{305'000};
   size_t now_bytes_max = 64 * 1024;  // of a batch for try_apply_now()
   size_t delete_rows = 500;  // of dropped spaces at a time
-  std::chrono::milliseconds delete_pause{10};  // between two of those when idle; ten times that when busy
+  std::chrono::milliseconds delete_pause{10};  // at least, between two of those
+  os::BackgroundBudget* budget = nullptr;      // outlives the applier
 };
 
 // Thread-safe.
@@ -98,7 +99,7 @@ class Applier {
   void write_back();
   void throttle();
   void update_pace();
-  void delete_some(bool idle);
+  void delete_some();
   void run_room_callbacks();
   void fail(const Error& error);
 
@@ -124,7 +125,7 @@ class Applier {
   std::chrono::steady_clock::time_point synced_at_ = applied_at_;
   bool busy_ = false;                                    // by mutex_: the thread has taken something
   bool lent_ = false;                                    // by mutex_: a caller applies
-  bool was_lent_ = false;                                // by mutex_: since the thread looked last
+  os::Pacer deletions_{limits_.budget, os::BackgroundClass::kDeletion};  // the thread's
   std::chrono::steady_clock::time_point deleted_at_{};   // the thread's: when rows were deleted last
   WritePacer pacer_;                                     // by mutex_
   Compactor compactor_;

@@ -23,7 +23,6 @@ constexpr uint64_t kSpaceGarbageBytesMin = 64 * 1024;
 constexpr uint64_t kStoredBytesPerGarbageByte = 64;
 constexpr uint64_t kGarbageBytesEnough = 16 * 1024 * 1024;
 constexpr uint64_t kSettledGrowthDivisor = 32;  // deletions have settled if a tick adds less than this part of the garbage
-constexpr int kBusyPausesPerStep = 20;
 constexpr std::chrono::milliseconds kSnapshotPoll{10};  // most snapshots last for one page
 
 uint64_t bytes_logged_by(const StripedEngine& engine) {
@@ -98,7 +97,7 @@ void Compactor::run() {
     const bool goes_on = step_dropped() || step_garbage() || scans_go_on;
     lock.lock();
     const auto wanted = [this] { return stopping_ || scans_ask_ || (woken_ && !dropped_rewrite_); };
-    if (!goes_on) changed_.wait_until(lock, std::min(ticked_at_ + limits_.tick, scan_step_at_), wanted);
+    if (!goes_on) changed_.wait_until(lock, std::min(ticked_at_ + limits_.tick, next_step_at_), wanted);
   }
 }
 
@@ -176,10 +175,14 @@ void Compactor::plan_garbage(Clock::time_point now) {
 
 bool Compactor::step_garbage() {
   const auto begin = Clock::now();
-  if (!garbage_rewrite_ || (busy_ && !short_of_space_ && begin < busy_step_at_)) return false;
+  if (!garbage_rewrite_) return false;
+  if (const auto pause = pacer_.pause(); pause.count() != 0 && !short_of_space_) {
+    next_step_at_ = std::min(next_step_at_, begin + pause);
+    return false;
+  }
   const Progress progress = garbage_rewrite_->step();
   const auto end = Clock::now();
-  busy_step_at_ = end + kBusyPausesPerStep * (end - begin);
+  if (!short_of_space_) pacer_.spend(os::units_of_time(end - begin));
   if (progress == Progress::kMore || progress == Progress::kWaiting) return progress == Progress::kMore;
   // Also after a failure, so that a damaged table is not read again and again.
   for (const ItemStore::Garbage& space : garbage_) items_.forget_garbage(space);
@@ -197,7 +200,7 @@ void Compactor::plan_for_scans(Clock::time_point now) {
     auto keys = engine.scan_waste(stripe).due();
     if (!keys) continue;
     if (now < scan_rest_until_[stripe]) {
-      scan_step_at_ = std::min(scan_step_at_, scan_rest_until_[stripe]);
+      next_step_at_ = std::min(next_step_at_, scan_rest_until_[stripe]);
       continue;
     }
     scan_stripe_ = stripe;
@@ -208,11 +211,11 @@ void Compactor::plan_for_scans(Clock::time_point now) {
 }
 
 bool Compactor::step_for_scans() {
-  scan_step_at_ = Clock::time_point::max();
+  next_step_at_ = Clock::time_point::max();
   if (!scan_rewrite_) plan_for_scans(Clock::now());
   if (!scan_rewrite_) return false;
   const Progress progress = scan_rewrite_->step();
-  if (progress == Progress::kWaiting && !scan_rewrite_->lacks_room()) scan_step_at_ = Clock::now() + kSnapshotPoll;
+  if (progress == Progress::kWaiting && !scan_rewrite_->lacks_room()) next_step_at_ = Clock::now() + kSnapshotPoll;
   if (progress == Progress::kMore || progress == Progress::kWaiting) return progress == Progress::kMore;
   StripedEngine& engine = items_.engine();
   // Most of them have no dead entries now, and a seek past one would cost more than a step.

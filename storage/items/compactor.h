@@ -4,7 +4,7 @@
 // This class decides what is rewritten (range_rewrite.h), and when:
 //   - Dropped spaces, as soon as their rows are deleted. That is cheap, since nothing of them is written again.
 //   - Spaces in use of which a fifth is garbage (item_store_garbage.cpp). So at most four bytes of such a space are copied for
-//     each one that was deleted. This waits for a run of deletions to end, and gives way to other writes.
+//     each one that was deleted. This waits for a run of deletions to end, and gives way to clients.
 //   - Tables whose deletions and old versions have cost scans as much as a rewrite does (storage/engine/scan_waste.h).
 #pragma once
 
@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "os/background_budget.h"
 #include "storage/engine/range_rewrite.h"
 #include "storage/items/item_store.h"
 
@@ -31,6 +32,7 @@ struct CompactorLimits {
   std::chrono::milliseconds busy_rest{600'000};
   uint64_t busy_bytes_per_second = 256 * 1024;  // written to the store
   std::chrono::milliseconds scan_rest{1'000};   // between two rewrites of one stripe for scans
+  os::BackgroundBudget* budget = nullptr;       // paces the rewrites of spaces in use
 };
 
 // Thread-safe.
@@ -45,6 +47,7 @@ class Compactor {
   void wake();
   // While this is set, garbage is freed however much has to be copied for it, and without regard for other writes.
   void set_short_of_space(bool is_short) { short_of_space_ = is_short; }
+  bool is_short_of_space() const { return short_of_space_; }
   // Waits at most for the memory tables to be written, and for the compactions that they take turns with.
   void stop();
 
@@ -77,12 +80,12 @@ class Compactor {
   std::vector<ItemStore::Garbage> garbage_;  // that it frees
   uint64_t garbage_at_tick_ = 0;             // bytes
   Clock::time_point rewritten_at_ = ticked_at_ - limits_.rest;
-  Clock::time_point busy_step_at_;  // the earliest time for the next step while the store is busy
+  os::Pacer pacer_{limits_.budget, os::BackgroundClass::kCompaction};
   std::optional<RangeRewrite> scan_rewrite_;
   size_t scan_stripe_ = 0;         // of that rewrite, or of the last one
   uint64_t scan_table_bytes_ = 0;  // that the stripe had written when it began
   std::array<Clock::time_point, kStripesMax> scan_rest_until_{};
-  Clock::time_point scan_step_at_ = Clock::time_point::max();  // when a rewrite for scans that has to wait is tried again
+  Clock::time_point next_step_at_ = Clock::time_point::max();  // when a rewrite that has to wait is tried again
 
   std::mutex mutex_;
   std::condition_variable changed_;

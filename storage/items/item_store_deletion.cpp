@@ -11,7 +11,7 @@
 namespace stator::storage {
 namespace {
 
-// A busy store deletes ten times a second, and tests drop tables faster than that. So a call goes on after it has finished a
+// The budget may allow only ten calls a second, and tests drop tables faster. So a call goes on after it has finished a
 // space, and also within a space while very many others wait.
 constexpr int kDeletionStepsMax = 32;
 constexpr size_t kDroppedSpacesBehind = 64;

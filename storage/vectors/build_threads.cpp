@@ -19,8 +19,10 @@ BuildThreads::~BuildThreads() {
 
 void BuildThreads::run(size_t count, const std::function<void(size_t)>& task) {
   constexpr size_t kTasksPerThreadMin = 4;  // fewer do not pay for waking it
+  constexpr std::chrono::microseconds kUsualTaskTime{100};
   const size_t useful = std::min(size_, count / kTasksPerThreadMin);
   os::MutexLock lock(mutex_);
+  pacer_.spend(count * os::units_of_time(kUsualTaskTime));
   if (task_ != nullptr || useful < 2) {
     lock.unlock();
     for (size_t i = 0; i < count; ++i) task(i);
@@ -33,6 +35,11 @@ void BuildThreads::run(size_t count, const std::function<void(size_t)>& task) {
   take_tasks();
   while (unfinished_ != 0) finished_.wait(lock);
   task_ = nullptr;
+}
+
+std::chrono::milliseconds BuildThreads::pause() {
+  const os::MutexLock lock(mutex_);
+  return pacer_.pause();
 }
 
 void BuildThreads::serve() {

@@ -126,6 +126,8 @@ void VectorCaches::run() {
       check_all();
     } else if (ready_.empty()) {
       changed_.wait_until(lock, Clock::time_point(next_check_));
+    } else if (const auto pause = services_.build_threads->pause(); pause.count() != 0) {
+      changed_.wait_for(lock, pause);
     } else {
       step_next();
     }

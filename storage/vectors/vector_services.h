@@ -27,7 +27,8 @@ struct VectorServices {
   GraphFiles files;
   std::function<bool(uint64_t bytes)> has_room;  // on the disk, for a saved graph. Null: none is saved
   std::function<void(const std::string&)> warn;
-  std::unique_ptr<BuildThreads> build_threads = std::make_unique<BuildThreads>(options.threads);
+  os::BackgroundBudget* budget = nullptr;
+  std::unique_ptr<BuildThreads> build_threads = std::make_unique<BuildThreads>(options.threads, budget);
 };
 
 struct VectorCacheStatus {

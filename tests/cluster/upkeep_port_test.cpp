@@ -11,8 +11,7 @@ namespace {
 
 TEST(UpkeepPort, SendsAFollowerNothing) {
   const auto mailbox = std::make_shared<ReplicaMailbox>(&refuse);
-  BuildPace pace;
-  UpkeepPort port(mailbox, pace, 1);
+  UpkeepPort port(mailbox, 1);
   port.tick(UpkeepClock::now());
   port.set_desired_split(0, cluster::Split{}, 1);
   std::vector<ReplicaInput> inputs;

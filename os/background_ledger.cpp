@@ -1,0 +1,39 @@
+// Debts are kept in units instead of time, so a new rate applies at once to those who wait.
+#include "os/background_ledger.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace stator::os {
+
+// A class may save for two pieces, so the time that a piece spends on the network is not lost.
+double BackgroundLedger::credit(Account& account, double units) const {
+  const WorkUnits limit = account.spent + 2 * piece();
+  account.earned = std::min(account.earned, limit);
+  const double taken = std::clamp(std::round(units), 0.0, static_cast<double>(limit - account.earned));
+  account.earned += static_cast<WorkUnits>(taken);
+  return taken;
+}
+
+void BackgroundLedger::advance(Seconds elapsed) {
+  double left = rate_ >= BackgroundRate::kMax ? HUGE_VAL : rate_ * elapsed.count();
+  for (size_t i = 0; i < accounts_.size(); ++i) left -= credit(accounts_[i], kBackgroundRatesMin[i] * elapsed.count());
+  for (Account& account : accounts_) left -= credit(account, left);
+}
+
+BackgroundLedger::Receipt BackgroundLedger::spend(BackgroundClass work, WorkUnits units) {
+  return accounts_[static_cast<size_t>(work)].spent += units;
+}
+
+BackgroundLedger::Seconds BackgroundLedger::time_to_pay(BackgroundClass work, Receipt receipt) const {
+  const auto index = static_cast<size_t>(work);
+  const WorkUnits debt = receipt - std::min(receipt, accounts_[index].earned);
+  return Seconds(static_cast<double>(debt) / std::max(rate_, kBackgroundRatesMin[index]));
+}
+
+WorkUnits BackgroundLedger::piece() const {
+  constexpr double kPieceSeconds = 0.012;
+  return std::max(kPieceMin, static_cast<WorkUnits>(rate_ * kPieceSeconds));
+}
+
+}  // namespace stator::os
