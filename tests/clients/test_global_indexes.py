@@ -203,7 +203,7 @@ def test_items_that_cannot_be_in_a_new_index_are_counted(own_server, tmp_path):
 
 
 def test_a_build_under_load_goes_on_after_a_kill(own_server, tmp_path):
-    """It takes a share of the time while clients ask, so that it is usually still reading when the process dies."""
+    """Beside clients a build starts at a moderate rate, so it is often still reading when the process dies."""
     server = own_server(data_dir=tmp_path / "data", args=["--dev"])
     client = server.client()
     table = create(client, indexes=())
@@ -218,7 +218,7 @@ def test_a_build_under_load_goes_on_after_a_kill(own_server, tmp_path):
         return server.metric("stator_index_build_items_total") > 0 and server.metric("stator_index_build_remaining_items") < 4000
 
     wait_until(underway, "the build has begun")
-    # If this client stalls for 200 ms, the build reads all other items in one piece.
+    # The build may have read all other items by now.
     assert server.metric("stator_index_build_remaining_items") > 0 or server.metric("stator_index_build_items_total") == 4000
     assert index_status(client, table) == {"by-group": "CREATING"}
     read = server.metric("stator_index_build_items_total")

@@ -16,7 +16,7 @@ from harness.archive_site import ARN, TABLE, Site, SiteInBucket, stator
 from harness.faulty_store import FaultyStore
 from harness.waiting import wait_until
 
-# 2.4 MB in the archive's JSON, so four of them fill an object.
+# 2.4 MB in the archive's JSON, so four of them fill an object. It ends with a page of one to three, so it holds four to six.
 LARGE = {"S": "\x01" * 400_000}
 
 
@@ -246,7 +246,7 @@ def stores_lines(handler):
 
 
 def test_a_backup_ends_although_writes_outpace_the_store(in_bucket):
-    in_bucket.append(7)  # an object holds two pages of three
+    in_bucket.append(7)  # two objects, and the second one is not full
 
     def slower_than_the_writer(handler):
         if stores_lines(handler):
@@ -455,7 +455,7 @@ def test_tables_whose_items_are_being_read_take_turns_with_the_others(in_bucket)
         """For longer than a turn, with its job in the queue."""
         jobs = raw_http.request(in_bucket.server.admin_port, "GET", "/jobs", None, {}).json()["jobs"]
         queued = any(job["kind"] == "recovery" and job.get("table") == TABLE for job in jobs)
-        return queued and time.time() > in_bucket.recovery()["EarliestRestorableDateTime"].timestamp() + 1
+        return queued and time.monotonic() > turns_end
 
     with in_bucket.store.failing(holds_items):
         try:
@@ -466,6 +466,7 @@ def test_tables_whose_items_are_being_read_take_turns_with_the_others(in_bucket)
                     TableName=name, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True}
                 )
             wait_until(lambda: len(reading) == len(names), "the items are being read")
+            turns_end = time.monotonic() + 1
             in_bucket.recover()
             wait_until(has_waited, "the small table waits")
             first.set()

@@ -142,7 +142,8 @@ def disk_case(kind):
 def test_a_job_that_does_not_fit_ends_and_frees_its_space(shared_disk, kind):
     disk, server = shared_disk
     data = server.data_dir
-    jobs = Jobs(server, random_items(120, 280_000), (data / "s3/files/in/a").write_bytes)
+    # If the log gives space back during a slow backup, that gets its 20 MiB a second time.
+    jobs = Jobs(server, random_items(160 if kind == "backup" else 120, 280_000), (data / "s3/files/in/a").write_bytes)
     next(job := getattr(jobs, kind)())
     wait_for_start_reserve(server)
     free = (RESERVE_MIB * 3 // 2 + 20) * MIB
