@@ -128,6 +128,14 @@ void ArchiveClient::add_progress(uint64_t items) {
   (*on_step_progress)();
 }
 
+void ArchiveClient::set_progress(uint64_t done, uint64_t total) {
+  if (running_step != nullptr) running_step->set_progress(done, done <= total ? total : 0);
+}
+
+void ArchiveClient::set_pacing(JobPacing pacing) {
+  if (running_step != nullptr) running_step->set_pacing(pacing);
+}
+
 bool ArchiveClient::stopping() const {
   return stopped_.get() != nullptr || (running_step != nullptr && running_step->cancelled());
 }

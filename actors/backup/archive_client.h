@@ -116,6 +116,9 @@ class ArchiveClient {
   };
   // The calling thread's step has copied so many more items.
   static void add_progress(uint64_t items);
+  // `done` includes the work of earlier attempts. `total` is an estimate, or 0 if there is none.
+  static void set_progress(uint64_t done, uint64_t total);
+  static void set_pacing(JobPacing pacing);
 
   // False: the node or the job stops.
   bool wait(std::chrono::milliseconds time);

@@ -71,6 +71,7 @@ ArchiveResult<TableCopy*> open_copy(ArchiveClient& client, TableCopier& copier, 
 }
 
 ArchiveResult<void> copy_table(TableCopier& copier, const api::BackupRecord& backup, TableCopy& copy) {
+  ArchiveClient::set_progress(copy.base.items, backup.counts.items);
   if (auto read = copier.read_items(copy); !read.ok()) return read;
   if (!copy.ends) copy.base.time = backup_moment(backup, copy.base.time);
   return copier.read_changes(copy);

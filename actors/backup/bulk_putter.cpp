@@ -56,6 +56,8 @@ class BulkPutter {
   ArchiveResult<void> close_windows();
   ArchiveResult<void> finish();
   void pace(JobTime began, uint64_t bytes);
+  void show_progress() const;
+  JobPacing pacing_of_tier() const { return record_.accelerated ? JobPacing::kNone : JobPacing::kBudget; }
 
   ArchiveResult<void> take_step(std::optional<size_t> changed_object = std::nullopt);
   bool interrupted();
@@ -304,12 +306,22 @@ ArchiveResult<size_t> BulkPutter::settle_window(std::span<const api::BulkLinePtr
   return taken;
 }
 
+// The total assumes that the remaining lines are as long as those so far.
+void BulkPutter::show_progress() const {
+  const auto bytes = static_cast<double>(progress_.total_bytes.value_or(0));
+  const double factor = progress_.read_bytes == 0 ? 0 : bytes / static_cast<double>(progress_.read_bytes);
+  // The reader is ahead of the writes, so the estimate says nothing once it has reached the end.
+  const double total = factor > 1 ? factor * static_cast<double>(progress_.processed) : 0;
+  ArchiveClient::set_progress(progress_.processed, static_cast<uint64_t>(total));
+}
+
 // `bytes`: the usage of the window that began at `began`.
 void BulkPutter::pace(JobTime began, uint64_t bytes) {
   if (!record_.accelerated) client_.pay(os::units_to_write(0, bytes));
   if (record_.units_per_second == 0) return;
   const JobTime until =
       began + std::chrono::microseconds(bytes / api::kBulkUnitBytes * api::kMicrosOfSecond / record_.units_per_second);
+  ArchiveClient::set_pacing(JobClock::now() < until ? JobPacing::kOwnRate : pacing_of_tier());
   for (JobTime now = JobClock::now(); now < until && !interrupted(); now = JobClock::now())
     client_.wait(std::min(kBulkPause, std::chrono::ceil<std::chrono::milliseconds>(until - now)));
 }
@@ -341,6 +353,7 @@ ArchiveResult<void> BulkPutter::write_object() {
     }
     progress_.read_bytes = std::max(progress_.read_bytes, finished_bytes_ + (finished ? 0 : reader.bytes_read()));
     if (auto stepped = take_step(finished ? std::optional(number) : std::nullopt); !stepped) return stepped;
+    show_progress();
     if (*taken == 0 && !finished) client_.wait(kBulkPause);
     pace(began, progress_.usage.total() - used_before);
   }
@@ -380,7 +393,8 @@ ArchiveResult<void> BulkPutter::finish() {
 
 ArchiveResult<void> BulkPutter::run() {
   const auto stopped = [] { return ArchiveFailure(ArchiveError{"The job is stopping"}); };
-  ArchiveClient::add_progress(progress_.processed);
+  show_progress();
+  ArchiveClient::set_pacing(pacing_of_tier());
   if (auto opened = open_buckets(); !opened) return opened;
   if (client_.stopping()) return stopped();
   if (progress_.phase == api::BulkPhase::kListing) {

@@ -77,6 +77,7 @@ archive::Result<void> TableExporter::read(const archive::ObjectStore& store, arc
     if (!resolved) return storage::Failure(storage::Error{storage::ErrorCode::kFormat, resolved.error().message, {}});
     files.set_filter(std::move(*filter));
   }
+  ArchiveClient::set_progress(0, record_.incremental() ? 0 : snapshot->base.items);
   if (!record_.incremental())
     return archive::read_moment(store, *snapshot, scratch,
                                 [&](std::string_view item) { return wrote(files.add(item), item.size()); });

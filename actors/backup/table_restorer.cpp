@@ -45,6 +45,7 @@ ArchiveResult<bool> TableRestorer::load_from(const archive::ObjectStore& store, 
     for (const archive::ObjectInfo& object : *objects) archived_bytes_ += object.bytes;
   }
   if (auto begun = filler_.begin(failures_ != 0); !begun.ok() || !*begun) return begun;
+  ArchiveClient::set_progress(0, snapshot->base.items);
   archive::Scratch scratch = client_.services().scratch;
   scratch.folder += "/" + table_.uuid;
   const auto done =

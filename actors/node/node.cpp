@@ -15,6 +15,7 @@
 #include "actors/node/damage_handler.h"
 #include "actors/node/folder_keeper.h"
 #include "actors/node/health_keeper.h"
+#include "actors/node/job_sampler.h"
 #include "actors/node/load_monitor.h"
 #include "actors/node/local_context.h"
 #include "actors/node/node_problems.h"
@@ -86,6 +87,7 @@ struct Node::Parts {
   LocalContext context;
   LoadMonitor load;
   DelayExchange delays;
+  JobSampler job_sampler;
   AgreementCheck agreement{view};
   const std::shared_ptr<JobBoard> board = std::make_shared<JobBoard>();
   std::shared_ptr<caf::actor_system> system;
@@ -221,6 +223,7 @@ void Node::tick(std::chrono::steady_clock::time_point now) {
   Parts& p = *parts_;
   p.health.check_store();
   p.delays.tick(now);
+  p.job_sampler.tick(now, p.view, *p.storage.background, *p.board);
   p.router->tick();  // also before there is a leader: requests that came too early end at their deadline
   if (!p.view.alone()) {
     if (p.router->has_waiting_calls()) p.view.ticks.raise();

@@ -155,6 +155,17 @@ void count_shed_work(const storage::ShedCounts& counts, monitoring::Scrape& out)
   for (size_t i = 1; i < counts.size(); ++i) shed.add({model::kShedReasonNames[i]}, static_cast<double>(counts[i].load()));
 }
 
+void count_background_budget(const os::BackgroundBudget& budget, monitoring::Scrape& out) {
+  out.gauge("stator_background_budget_rate",
+            "Background work that is allowed per second, in units that cost about as much as reading one byte.", budget.rate());
+  auto& limited =
+      out.gauges("stator_background_limited", "1 while this class of background work is slowed down for clients.", {"class"});
+  using enum os::BackgroundClass;
+  for (const auto& [work, name] :
+       {std::pair{kRepair, "repair"}, {kVectors, "vectors"}, {kJob, "job"}, {kDeletion, "deletion"}, {kCompaction, "compaction"}})
+    limited.add({name}, budget.limits(work));
+}
+
 std::vector<monitoring::JobCounts> count_jobs(const JobBoard& board) {
   const JobTime now = JobClock::now();
   const double unix_seconds = static_cast<double>(wall_clock_micros()) / 1e6;
@@ -187,6 +198,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
     count_impairments(view.verdict(), out);
     count_shed_work(storage.readers->shed(), out);
     count_memory_use(storage, out);
+    count_background_budget(*storage.background, out);
     count_vectors(storage.vectors->totals(), out);
     count_vector_recall(*storage.vectors, out);
     view.monitor.collect(view.self(), out);

@@ -20,6 +20,9 @@ using JobDuration = JobClock::duration;
 // Where a job runs. Elsewhere it is on standby, and a step that is still running is cancelled.
 enum class JobScope : uint8_t { kEveryNode, kMetadataLeader, kPartitionLeader };
 
+// What a job waits for between its pieces of work.
+enum class JobPacing : uint8_t { kBudget, kOwnRate, kNone };
+
 // The pause after a failed step: `first`, doubled with each further failure up to `max`. Zero: the job's interval.
 struct JobRetry {
   JobDuration first{};
@@ -41,7 +44,9 @@ class JobStep {
   void finish_job() const;
   // In Job::unit. `total` 0: unknown.
   void set_progress(uint64_t done, uint64_t total = 0) const;
+  // Only this counts for the job's rate. A total that is exceeded was a wrong estimate, and becomes unknown.
   void add_progress(uint64_t done) const;
+  void set_pacing(JobPacing pacing) const;
   // The time at which the scheduler started the step.
   JobTime started() const;
   // Of the steps before this one.

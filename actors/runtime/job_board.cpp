@@ -39,9 +39,44 @@ std::string printable_job_error(const std::string& error) {
   return text;
 }
 
+// Such a job works through a table and then ends. Recovery also counts items, but follows the writes forever.
+bool is_finite_job(const JobStatus& job) { return job.unit == "items" && job.kind != "recovery"; }
+
+double recent_job_rate(const JobStatus& job) {
+  if (job.samples.empty()) return 0;
+  const std::chrono::duration<double> time = job.samples.back().first - job.samples.front().first;
+  return time.count() > 0 ? static_cast<double>(job.samples.back().second - job.samples.front().second) / time.count() : 0;
+}
+
+// Returns an empty name if the job is not at work. A job that has failed once is kRetrying for all of its next step.
+std::string_view job_limit_name(const JobStatus& job, bool budget_limits) {
+  if (job.state == JobState::kQueued) return "slots";
+  if (job.state != JobState::kRunning && (job.state != JobState::kRetrying || recent_job_rate(job) == 0)) return {};
+  if (job.pacing == JobPacing::kOwnRate) return "own_rate";
+  return job.pacing == JobPacing::kBudget && budget_limits ? "clients" : "machine";
+}
+
+void write_job_speed(api::json::Writer& out, const JobStatus& job, bool budget_limits) {
+  const double rate = recent_job_rate(job);
+  out.key("items_per_second").integer(static_cast<int64_t>(std::ceil(rate))).key("remaining_seconds");
+  if (rate > 0 && job.done < job.total) {
+    out.integer(static_cast<int64_t>(std::ceil(static_cast<double>(job.total - job.done) / rate)));
+  } else {
+    out.null();
+  }
+  const std::string_view limit = job_limit_name(job, budget_limits);
+  limit.empty() ? out.key("limited_by").null() : out.key("limited_by").string(limit);
+}
+
+int job_list_rank(const JobStatus& job) {
+  if (job.state == JobState::kRetrying) return 0;
+  return is_finite_job(job) ? 1 : 2;
+}
+
 // `unix_time` converts a JobTime.
 template <class UnixTime>
-void write_job_status(api::json::Writer& out, const std::string& name, const JobStatus& job, const UnixTime& unix_time) {
+void write_job_status(api::json::Writer& out, const std::string& name, const JobStatus& job, bool budget_limits,
+                      const UnixTime& unix_time) {
   out.begin_object();
   out.key("name").string(name).key("kind").string(job.kind).key("actor").string(job.actor);
   job.table.empty() ? out.key("table").null() : out.key("table").string(job.table);
@@ -62,6 +97,7 @@ void write_job_status(api::json::Writer& out, const std::string& name, const Job
   } else {
     out.key("last_error").null();
   }
+  if (is_finite_job(job)) write_job_speed(out, job, budget_limits);
   out.end_object();
 }
 
@@ -98,7 +134,28 @@ void JobBoard::set_progress(const std::string& name, uint64_t done, uint64_t tot
 
 void JobBoard::add_progress(const std::string& name, uint64_t done) {
   const os::MutexLock lock(mutex_);
-  if (const auto job = jobs_.find(name); job != jobs_.end()) job->second.done += done;
+  const auto found = jobs_.find(name);
+  if (found == jobs_.end()) return;
+  JobStatus& job = found->second;
+  job.done += done;
+  job.added += done;
+  if (job.done > job.total) job.total = 0;
+}
+
+void JobBoard::set_pacing(const std::string& name, JobPacing pacing) {
+  const os::MutexLock lock(mutex_);
+  if (const auto job = jobs_.find(name); job != jobs_.end()) job->second.pacing = pacing;
+}
+
+void JobBoard::sample(JobTime now, bool budget_limits) {
+  const os::MutexLock lock(mutex_);
+  budget_limits_ = budget_limits;
+  for (auto& [name, job] : jobs_) {
+    if (!is_finite_job(job)) continue;
+    if (job.added == 0) job.samples.clear();  // the time in the queue says nothing about its speed
+    if (job.samples.size() == kJobSamplesMax) job.samples.erase(job.samples.begin());
+    job.samples.emplace_back(now, job.added);
+  }
 }
 
 void JobBoard::record_step(const std::string& name, const std::optional<std::string>& error, JobTime now) {
@@ -160,11 +217,11 @@ std::string JobBoard::json(model::NodeId node, JobTime now, double unix_seconds)
   out.key("omitted").integer(jobs_.size() - std::min(jobs_.size(), kJobsListedMax));
   out.key("jobs").begin_array();
   size_t listed = 0;
-  for (const bool failing : {true, false}) {
+  for (const int rank : {0, 1, 2}) {
     for (const auto& [name, job] : jobs_) {
-      if ((job.state == JobState::kRetrying) != failing || listed == kJobsListedMax) continue;
+      if (job_list_rank(job) != rank || listed == kJobsListedMax) continue;
       ++listed;
-      write_job_status(out, name, job, unix_time);
+      write_job_status(out, name, job, budget_limits_, unix_time);
     }
   }
   out.end_array().end_object();

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/runtime/job.h"
@@ -14,6 +15,7 @@ namespace stator::actors {
 
 inline constexpr size_t kJobsListedMax = 1000;
 inline constexpr size_t kJobErrorBytesMax = 1024;
+inline constexpr size_t kJobSamplesMax = 11;
 
 enum class JobState : uint8_t {
   kWaiting,   // for its next step
@@ -39,6 +41,9 @@ struct JobStatus {
   std::optional<JobTime> last_failure;
   JobTime failing_since;   // the first of the consecutive failures
   std::string last_error;  // stays after a success
+  JobPacing pacing = JobPacing::kBudget;
+  uint64_t added = 0;                                 // by add_progress(), in all steps
+  std::vector<std::pair<JobTime, uint64_t>> samples;  // the most recent values of `added`
 };
 
 // All jobs of one kind. The counters include jobs that were removed.
@@ -60,7 +65,11 @@ class JobBoard {
   void set_state(const std::string& name, JobState state);
   void set_progress(const std::string& name, uint64_t done, uint64_t total);
   void add_progress(const std::string& name, uint64_t done);
+  void set_pacing(const std::string& name, JobPacing pacing);
   void record_step(const std::string& name, const std::optional<std::string>& error, JobTime now);
+
+  // Rates cover the last kJobSamplesMax calls. `budget_limits` says whether the node slows its jobs down for clients.
+  void sample(JobTime now, bool budget_limits);
 
   std::optional<JobStatus> find(const std::string& name) const;
   // The jobs whose steps have done nothing but fail for at least `duration`, by name.
@@ -73,6 +82,7 @@ class JobBoard {
   mutable os::Mutex mutex_;
   std::map<std::string, JobStatus> jobs_ GUARDED_BY(mutex_);
   std::map<std::string, JobTotals> kinds_ GUARDED_BY(mutex_);  // only the counters
+  bool budget_limits_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace stator::actors

@@ -64,6 +64,7 @@ void JobStep::fail(std::string error) const { shared_->outcome->error.set(std::m
 void JobStep::finish_job() const { shared_->outcome->finishes_job = true; }
 void JobStep::set_progress(uint64_t done, uint64_t total) const { shared_->board->set_progress(shared_->name, done, total); }
 void JobStep::add_progress(uint64_t done) const { shared_->board->add_progress(shared_->name, done); }
+void JobStep::set_pacing(JobPacing pacing) const { shared_->board->set_pacing(shared_->name, pacing); }
 JobTime JobStep::started() const { return shared_->started; }
 uint32_t JobStep::consecutive_failures() const { return shared_->failures; }
 

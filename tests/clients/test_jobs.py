@@ -4,6 +4,7 @@ import json
 import os
 
 from harness import raw_http, tables
+from harness.commands import run
 from harness.waiting import wait_until
 
 
@@ -52,6 +53,7 @@ def test_a_failing_backup_shows_its_error_until_it_succeeds(own_server, tmp_path
             wait_until(lambda: details()["BackupStatus"] == "AVAILABLE", "the backup is available")
 
         wait_until_available(back_up())
+        wait_until(lambda: not jobs_of_kind(server, "backup"), "the first backup's job has ended")
         # The first backup starts this job, and a write in progress would create the folder again.
         wait_for_job(server, "archive_claim", lambda job: job["last_success"] is not None)
         archive.rename(tmp_path / "unmounted")
@@ -60,9 +62,14 @@ def test_a_failing_backup_shows_its_error_until_it_succeeds(own_server, tmp_path
         assert (job["name"], job["table"]) == ("backup/" + arn.rpartition("/")[2], table)
         assert job["consecutive_failures"] >= 1 and str(archive) in job["last_error"]["message"]
         assert server.metric('stator_jobs{kind="backup",state="retrying"}') == 1
+        status = ("cluster", "status", "--admin", f"http://127.0.0.1:{server.admin_port}", "--json")
+        [shown] = wait_until(lambda: json.loads(run(*status).stdout).get("jobs"), "the command lists the backup")
+        assert (shown["kind"], shown["table"], shown["items_per_second"], shown["remaining_seconds"]) == ("backup", table, 0, None)
+        assert server.metric("stator_background_budget_rate") > 0
 
         (tmp_path / "unmounted").rename(archive)
         wait_until_available(arn)
         wait_until(lambda: not jobs_of_kind(server, "backup"), "the finished job is no longer listed")
+        assert "jobs" not in json.loads(run(*status).stdout)
         assert server.metric('stator_job_failures_total{kind="backup"}') >= 1
         assert [line for line in server.metrics().splitlines() if line.startswith("stator_job") and table in line] == []

@@ -289,7 +289,8 @@ TEST_F(JobScheduler, TheBoardListsFailingJobsFirstAndStaysValidJson) {
       json, testing::StartsWith(R"({"node":3,"omitted":1,"jobs":[{"name":"test","kind":"test","actor":"tester","table":"Music",)"
                                 R"("scope":"node","state":"retrying","progress":{"done":2,"total":5,"unit":"items"},"steps":1,)"
                                 R"("failures":1,"consecutive_failures":1,"last_success":null,)"
-                                R"("last_error":{"message":"bad \"byte\" ?","time":998}},)"));
+                                R"("last_error":{"message":"bad \"byte\" ?","time":998},)"
+                                R"("items_per_second":0,"remaining_seconds":null,"limited_by":null},)"));
   api::json::Parser parser;
   EXPECT_TRUE(parser.parse(json).ok());
   EXPECT_EQ(board->totals().size(), 2U);

@@ -54,6 +54,8 @@ NodeView look_at(const ClusterFolder& folder, const ClusterNode& node) {
   auto parsed = parse_node_answer(answer->body);
   if (parsed) {
     view.answer = std::move(*parsed);
+    const auto jobs = admin_call(node.admin_address(), {"/jobs", token ? *token : std::string()}, kAnswerTimeout);
+    if (jobs && jobs->status == 200) view.jobs = read_job_views(jobs->body);
   } else {
     say("node " + std::to_string(node.id) + ": " + parsed.error());
   }

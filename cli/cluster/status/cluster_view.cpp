@@ -29,6 +29,12 @@ Partitions partitions_of(const std::vector<NodeView>& nodes) {
   return said;
 }
 
+std::vector<JobView> jobs_of(const std::vector<NodeView>& nodes) {
+  std::vector<JobView> jobs;
+  for (const NodeView& node : nodes) jobs.insert(jobs.end(), node.jobs.begin(), node.jobs.end());
+  return jobs;
+}
+
 const NodeAnswer* best_answer(const std::vector<NodeView>& nodes) {
   const NodeAnswer* best = nullptr;
   for (const NodeView& node : nodes) {
@@ -304,6 +310,7 @@ std::string to_json(const ClusterView& view) {
   if (const auto notices = find_notices(view); !notices.empty()) out.key("notices").raw(net::problems_json(notices));
   if (view.tolerance) net::write_tolerance(*view.tolerance, out);
   if (view.minority_view) out.key("minority_view").boolean(true);
+  write_job_views(jobs_of(view.nodes), out);
   write_region_view(view.region, out);
   out.key("cluster_id").string(view.cluster_id);
   out.key("data_dir").string(view.data_dir);
@@ -344,6 +351,7 @@ std::string to_text(const ClusterView& view) {
   text += problems_text(view, problems);
   for (const monitoring::Problem& notice : find_notices(view)) text += "notice    " + notice.text + "\n";
   if (rows.size() > 1) text += "\n" + columns(rows);
+  text += job_views_text(jobs_of(view.nodes));
   if (!view.region.name.empty()) text += "\n" + to_text(view.region);
   return text;
 }

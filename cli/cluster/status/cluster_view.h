@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cli/cluster/local/cluster_state.h"
+#include "cli/cluster/status/job_view.h"
 #include "cli/cluster/status/region_view.h"
 #include "model/protections.h"
 #include "model/result.h"
@@ -38,6 +39,7 @@ struct NodeView {
   uint64_t replicas = 0;
   net::ClusterDocument::Vitals vitals = {};  // as it reports them, or else as a peer does
   bool cut_off = false;                      // it reaches no majority, but another node does
+  std::vector<JobView> jobs = {};
 };
 
 struct ClusterView {

@@ -11,8 +11,16 @@ import { call, listAll, now } from "./server.js";
 import { badge, bar, card, empty, href, muted, nodeLink, PagedList } from "./widgets.js";
 
 /** Kinds of jobs that exist only while there is work for them. */
-const TASKS = ["backup", "restore", "export", "import", "bulk_put"];
+const TASKS = ["backup", "restore", "export", "import", "bulk_put", "index_build"];
 const BULK_PAGE_MAX = 25;
+
+/** @type {Record<string, string>} */
+const LIMITS = {
+  clients: "clients' latency",
+  own_rate: "its MaxWriteRequestUnits",
+  slots: "free slots (--memory)",
+  machine: "the machine's speed",
+};
 
 /** @type {Record<string, Tone>} */
 const TONES = {
@@ -60,6 +68,13 @@ function progressCell(progress) {
     : `${count(done)} ${unit}`;
 }
 
+/** @param {Job} job */
+function speedLine({ items_per_second: rate, remaining_seconds: seconds, limited_by: limit }) {
+  if (!limit) return null;
+  const parts = [rate && `${count(rate)} items/s`, seconds && `${duration(seconds)} left`];
+  return h("div", { class: "muted" }, [...parts.filter(Boolean), `limited by ${LIMITS[limit] ?? limit}`].join(", "));
+}
+
 /** @param {AbortSignal} signal */
 function jobsCard(signal) {
   const gaps = h("p", { class: "muted note" });
@@ -78,7 +93,7 @@ function jobsCard(signal) {
       job.table && tableLink(job.table),
       nodeLink(job.node),
       stateBadge(job.state),
-      progressCell(job.progress),
+      job.progress && h("div", {}, progressCell(job.progress), speedLine(job)),
       ago(job.last_success),
       count(job.failures),
       job.last_error

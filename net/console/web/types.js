@@ -50,7 +50,8 @@
  *   held?: {node: number, first: number, last: number}[]}} History
  * @typedef {{name: string, kind: string, table: string | null, state: string, failures: number, consecutive_failures: number,
  *   steps: number, progress: {done: number, total: number | null, unit: string} | null, last_success: number | null,
- *   last_error: {message: string, time: number} | null}} Job
+ *   last_error: {message: string, time: number} | null, items_per_second?: number, remaining_seconds?: number | null,
+ *   limited_by?: string | null}} Job
  * @typedef {{id: number, injected: number, description: string}} Fault
  */
 
