@@ -4,8 +4,7 @@
     deploy/python bench/loading.py OTHER/stator --megabytes 100   a quick look
 
 The other build writes the archive. Then the builds take turns, each with new clusters. The restore leaves out the backup's indexes,
-the new index projects all attributes, and the lost cluster has a local and a global index of keys. Puts to another table are
-measured in a second restore and a second build, which are cancelled after --put-seconds.
+the new index projects all attributes, and the lost cluster has a local and a global index of keys.
 """
 
 # mypy: ignore-errors
@@ -23,10 +22,8 @@ import time
 
 import lost_cluster
 from comparison import in_turns
-from harness import tables
 from harness.cluster import Cluster, cpu_seconds
 from harness.server import BINARY
-from harness.steady_writer import SteadyWriter
 
 POLL_S = 0.05
 JOBS = ("restore", "index", "lost")
@@ -89,28 +86,6 @@ def begin_lost(cluster, options):
     return has_ended
 
 
-def put_p99_ms(writer, has_ended, options):
-    begun = time.monotonic()
-    while time.monotonic() < begun + options.put_seconds and not has_ended():
-        time.sleep(5 * POLL_S)
-    return 1000 * statistics.quantiles(writer.latencies(begun, time.monotonic()), n=100)[98]
-
-
-def measure_puts(cluster, options):
-    client = cluster.client()
-    writer = SteadyWriter(tables.create(client), cluster.addresses(), timeout=10.0)
-    writer.start()
-    try:
-        put_p99_ms(writer, lambda: False, options)  # while the compactions of the earlier jobs end
-        p99 = {"ms alone": put_p99_ms(writer, lambda: False, options)}
-        p99["ms beside a restore"] = put_p99_ms(writer, begin_restore(client, "Second"), options)
-        subprocess.run([cluster.binary, "backup", "cancel", "Second", "--endpoint", cluster.endpoint(1)], check=False, capture_output=True)
-        p99["ms beside a build"] = put_p99_ms(writer, begin_index(client, "second"), options)
-    finally:
-        writer.finish()
-    return p99
-
-
 def run_jobs(folder, binary, options):
     results = {}
     if "restore" in options.jobs or "index" in options.jobs:
@@ -120,8 +95,6 @@ def run_jobs(folder, binary, options):
             results["restore"] = measure(cluster, lambda: begin_restore(client, "Restored"), options)
             if "index" in options.jobs:
                 results["index"] = measure(cluster, lambda: begin_index(client, "first"), options)
-            if options.put_seconds:
-                results["p99 of puts"] = measure_puts(cluster, options)
     if "lost" in options.jobs:
         with new_cluster(folder, binary, options) as cluster:
             results["lost"] = measure(cluster, lambda: begin_lost(cluster, options), options)
@@ -135,9 +108,8 @@ def report(rounds):
         middle = {name: {unit: statistics.median(one[job][unit] for one in rounds[name]) for unit in first} for name in rounds}
         for name, figures in middle.items():
             print(f"{job:<12} {name:<9}" + ", ".join(f"{value:.1f} {unit}" for unit, value in figures.items()))
-        if job in JOBS:
-            print(f"{job:<12} {middle['this']['MB/s'] / middle['baseline']['MB/s']:.2f} times the rate, "
-                  f"{middle['baseline']['us an item'] / middle['this']['us an item']:.2f} times the items in the same processor time")
+        print(f"{job:<12} {middle['this']['MB/s'] / middle['baseline']['MB/s']:.2f} times the rate, "
+              f"{middle['baseline']['us an item'] / middle['this']['us an item']:.2f} times the items in the same processor time")
 
 
 def main():
@@ -146,7 +118,6 @@ def main():
     parser.add_argument("--megabytes", type=int, default=1000, help="size of the table (default: 1000)")
     parser.add_argument("--jobs", nargs="+", choices=JOBS, default=JOBS, help="what to measure (default: all)")
     parser.add_argument("--rounds", type=int, default=1, help="rounds of each build (default: 1)")
-    parser.add_argument("--put-seconds", type=int, default=15, help="for how long puts are measured; 0: not at all (default: 15)")
     parser.add_argument("--memory", help="--memory of each node (default: a third of the machine's)")
     parser.add_argument("--folder", help="where the clusters lie (default: $TMPDIR)")
     parser.add_argument("--keep", type=pathlib.Path, help="a folder that keeps the archive for the next run of the same size")

@@ -9,7 +9,6 @@ not earlier ones have ended.
 """
 
 import argparse
-import asyncio
 import base64
 import concurrent.futures
 import contextlib
@@ -19,15 +18,13 @@ import random
 import shutil
 import statistics
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
-from comparison import shared
+from comparison import open_loop, shared, zones
 from comparison.process import run_script
 
-distant_zones: Any = importlib.import_module("harness.distant_zones")
 drill: Any = importlib.import_module("harness.drill")
-harness_nodes: Any = importlib.import_module("harness.nodes")
 raw_http: Any = importlib.import_module("harness.raw_http")
 tables: Any = importlib.import_module("harness.tables")
 waiting: Any = importlib.import_module("harness.waiting")
@@ -38,77 +35,45 @@ LOAD_SECONDS = 3
 NEAR_MS = 1
 LOADING_THREADS = 16
 draw = random.Random(1)
-Request = Callable[[], bytes]
 
 
 def random_key() -> dict[str, Any]:
     return {"pk": {"S": draw.randbytes(8).hex()}}
 
 
-def request_of(operation: str, key_field: str = "", **fields: bool) -> Request:
-    return lambda: bytes(raw_http.request_bytes(operation, {"TableName": TABLE, **fields, **({key_field: random_key()} if key_field else {})}))
+def client_of(operation: str, key_field: str = "", rate: float = BUSY_RATE, **fields: bool) -> open_loop.Client:
+    return open_loop.Client(operation, lambda: {"TableName": TABLE, **fields, **({key_field: random_key()} if key_field else {})}, rate)
 
 
 @contextlib.contextmanager
 def cluster(binary: pathlib.Path, round_trip_ms: float, partitions: int = 1, items: int = 100) -> Iterator[Any]:
-    with shared.scratch_folder() as folder, distant_zones.distant_zones(round_trip_ms):
-        places = distant_zones.places(folder, ["--memory", "1GB", "--split-size", "0", "--split-load", "0"])
-        nodes = harness_nodes.Nodes(places, binary=binary, partitions_per_table=partitions)
-        try:
-            nodes.start()
-            tables.create(nodes.client(), name=TABLE)
-            tables.put_many(nodes.client(), TABLE, (random_key() for _ in range(items)))
-            nodes.wait_until_whole()
-            yield nodes
-        finally:
-            nodes.end()
-
-
-async def send_steadily(port: int, request: Request, rate: float) -> list[float]:
-    """Returns the latencies in seconds."""
-    idle: list[tuple[asyncio.StreamReader, asyncio.StreamWriter]] = []
-
-    async def send() -> float:
-        reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", port)
-        began = time.monotonic()
-        writer.write(request())
-        head = await reader.readuntil(b"\r\n\r\n")
-        body = await reader.readexactly(int(head.lower().partition(b"content-length:")[2].split()[0]))
-        if head.split()[1] != b"200":
-            raise SystemExit(f"A request failed: {body.decode()}")
-        idle.append((reader, writer))
-        return time.monotonic() - began
-
-    due, sent = time.monotonic(), []
-    for _ in range(int(rate * LOAD_SECONDS)):
-        due += draw.expovariate(rate)
-        await asyncio.sleep(due - time.monotonic())
-        sent.append(asyncio.create_task(send()))
-    latencies = await asyncio.gather(*sent)
-    for _, writer in idle:
-        writer.close()
-    return latencies
+    with zones.cluster(binary, round_trip_ms, partitions, ["--memory", "1GB", "--split-size", "0", "--split-load", "0"]) as nodes:
+        tables.create(nodes.client(), name=TABLE)
+        tables.put_many(nodes.client(), TABLE, (random_key() for _ in range(items)))
+        nodes.wait_until_whole()
+        yield nodes
 
 
 def count_round_trips(binary: pathlib.Path, round_trip_ms: float) -> dict[str, float]:
-    def median(port: int, *requests: Request, rate: float = BUSY_RATE) -> float:
-        """Measures the first kind of request while the others run beside it."""
+    def median(port: int, *clients: open_loop.Client) -> float:
+        """Measures the first client while the others run beside it."""
+        draw.seed(draw.random())  # The clients' process gets a copy, and would otherwise repeat the keys of the last measurement.
+        with open_loop.running([port], clients) as calls:
+            time.sleep(LOAD_SECONDS)
+        if errors := [call.error for call in calls if call.error]:
+            raise SystemExit(f"A request failed: {errors[0]}")
+        return statistics.median(call.ms for call in calls if call.operation == clients[0].operation) / round_trip_ms
 
-        async def together() -> list[list[float]]:
-            return await asyncio.gather(*(send_steadily(port, request, rate) for request in requests))
-
-        return statistics.median(asyncio.run(together())[0]) * 1000 / round_trip_ms
-
-    put, figures = request_of("PutItem", "Item"), {}
+    put, figures = client_of("PutItem", "Item"), {}
     with cluster(binary, round_trip_ms) as nodes:
         leader = drill.settled_leader(nodes, TABLE)
         ports = {"the leader": nodes.places[leader - 1].port, "a follower": nodes.places[leader % 3].port}
         for place, port in ports.items():
             figures[f"Put at {place}"] = median(port, put)
-            figures[f"Consistent get at {place}"] = median(port, request_of("GetItem", "Key", ConsistentRead=True))
-        figures["Default get at a follower, beside puts"] = median(ports["a follower"], request_of("GetItem", "Key"), put)
+            figures[f"Consistent get at {place}"] = median(port, client_of("GetItem", "Key", ConsistentRead=True))
+        figures["Default get at a follower, beside puts"] = median(ports["a follower"], client_of("GetItem", "Key"), put)
     with cluster(binary, round_trip_ms, partitions=32) as nodes:
-        figures["Consistent Scan of 100 items in 32 partitions"] = median(nodes.places[0].port, request_of("Scan", ConsistentRead=True), rate=5)
+        figures["Consistent Scan of 100 items in 32 partitions"] = median(nodes.places[0].port, client_of("Scan", rate=5, ConsistentRead=True))
     return figures
 
 

@@ -65,7 +65,7 @@ def command(program: str) -> str:
 
 
 def add_common(parser: argparse.ArgumentParser) -> None:
-    """The options that bench/cluster_size.py and bench/scale_out.py have too."""
+    """The options that the other published benchmarks have too."""
     parser.add_argument("--binary", type=lambda text: pathlib.Path(text).resolve(), default=str(shared.BINARY), metavar="PATH",
                         help="Stator's [$STATOR_BINARY or build/release/stator]")  # fmt: skip
     parser.add_argument("--flags", type=shlex.split, default=[], metavar="TEXT", help="more options for Stator, as in --flags='--http-threads 2'")

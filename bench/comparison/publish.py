@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 
 from comparison import (
     application,
+    background_report,
     chart,
     cluster,
     cluster_size,
@@ -43,6 +44,7 @@ SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "cluster": ("bench/compare, cluster", cluster.text),
     "cluster_size": ("bench/cluster_size.py", cluster_size.text),
     "scale_out": ("bench/scale_out.py", scale_out.text),
+    "background": ("bench/background.py", background_report.text),
     "vectors": ("bench/vectors.py", vector_report.text),
     "embeddings": ("bench/vectors.py, wordnet", vector_report.text),
 }
@@ -54,6 +56,8 @@ def check(part: str, raw: Raw) -> None:
     """Raises Failed if the measurement is too short to be published."""
     if part == "fill":
         reasons = [results.fill_too_short(len(run["rates"]) * run["interval"], run["interval"]) for run in raw["servers"].values()]
+    elif part == "background":
+        reasons = [background_report.too_short(raw)]
     else:
         reasons = [results.too_short(raw["rounds"], raw["seconds"])]
     for reason in filter(None, reasons):
@@ -96,6 +100,9 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
         docs.write("chart", f"![Requests per second beside other databases, and puts per second while a table grows]({CHART})", page)
     if "scale_out" in saved:
         page.with_name("scale_out.svg").write_text(scale_out.chart_of(saved["scale_out"]))
+    if "background" in saved:
+        page.with_name(background_report.CHART).write_text(background_report.chart_of(saved["background"]))
+        docs.write("background chart", f"![{background_report.TITLE}]({background_report.CHART})", page)
     docs.write("losses", summary.losses(saved), page)
     docs.write("origins", origin.text(saved.values()), page)
     if item := headline(saved):
