@@ -13,8 +13,14 @@ namespace {
 
 // Rows that were applied stay in memory for so long at most. Spaces are also dropped by threads that do not wake this one.
 constexpr std::chrono::milliseconds kWriteBackPause{1'000};
+constexpr size_t kPassedBatchesMax = 64;  // bounds the search of the queue
 
 Error stopped_applier() { return Error{ErrorCode::kClosed, "The applier has stopped", {}}; }
+
+// Splits, removals and the metadata group concern other partitions too, so they keep their place in the order.
+bool concerns_one_partition(const ApplyBatch& batch) {
+  return batch.state.partition && batch.created.empty() && batch.gone.empty();
+}
 
 double seconds_since(std::chrono::steady_clock::time_point begin) {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
@@ -48,9 +54,9 @@ bool Applier::try_apply(ApplyBatch& batch, Applied& applied) {
     } else if (stopping_) {
       refused = stopped_applier();
     } else if (waiting_.empty() || waiting_bytes_ + bytes <= limits_.queue_bytes_max) {
-      waiting_.push_back({std::move(batch), std::move(applied), bytes});
+      waiting_.push_back({std::move(batch), std::move(applied), bytes, accepted_++});
       waiting_bytes_ += bytes;
-      ++accepted_;
+      if (bytes <= limits_.now_bytes_max) wake_for_small_batches();
       if (waiting_.size() == 1) changed_.notify_one();
       return true;
     }
@@ -89,6 +95,7 @@ bool Applier::try_apply_now(ApplyBatch& batch, Result<void>& outcome) {
       unsynced_bytes_ += bytes;
       applied_at_ = std::chrono::steady_clock::now();
     }
+    wake_for_small_batches();
     // What came meanwhile waits for this, and a sync may be due.
     if (stopping_ || !waiting_.empty() || !sync_requests_.empty() || unsynced_bytes_ >= limits_.sync_every_bytes ||
         items_.wants_write_back())
@@ -137,35 +144,87 @@ void Applier::stop() {
     stopping_ = true;
   }
   changed_.notify_all();
+  small_may_pass_.notify_all();
+  if (small_thread_.joinable()) small_thread_.join();
   if (thread_.joinable()) thread_.join();
   compactor_.stop();
+}
+
+void Applier::take_batch(size_t position, Taken& taken) {
+  Waiting next = std::move(waiting_[position]);
+  waiting_.erase(waiting_.begin() + static_cast<ptrdiff_t>(position));
+  waiting_bytes_ -= next.bytes;
+  taken.bytes += next.bytes;
+  const auto [place, first] = taken.newest.try_emplace(next.batch.state.partition, taken.batches.size());
+  if (!first) {
+    taken.callbacks[place->second] = nullptr;
+    place->second = taken.batches.size();
+  }
+  taken.batches.push_back(std::move(next.batch));
+  taken.callbacks.push_back(std::move(next.applied));
 }
 
 Applier::Taken Applier::take() {
   Taken taken;
   std::lock_guard lock(mutex_);
-  std::unordered_map<PartitionId, size_t> newest;
-  while (!waiting_.empty() && taken.bytes < limits_.write_bytes) {
-    Waiting next = std::move(waiting_.front());
-    waiting_.pop_front();
-    ++taken_;
-    waiting_bytes_ -= next.bytes;
-    taken.bytes += next.bytes;
-    const auto [place, first] = newest.try_emplace(next.batch.state.partition, taken.batches.size());
-    if (!first) {
-      taken.callbacks[place->second] = nullptr;
-      place->second = taken.batches.size();
-    }
-    taken.batches.push_back(std::move(next.batch));
-    taken.callbacks.push_back(std::move(next.applied));
-  }
-  while (!sync_requests_.empty() && sync_requests_.front().after <= taken_) {
+  while (!waiting_.empty() && taken.bytes < limits_.write_bytes) take_batch(0, taken);
+  while (!sync_requests_.empty() && (waiting_.empty() || sync_requests_.front().after <= waiting_.front().number)) {
     taken.syncs.push_back(std::move(sync_requests_.front()));
     sync_requests_.pop_front();
   }
   taken.sync = !taken.syncs.empty() || unsynced_bytes_ + taken.bytes >= limits_.sync_every_bytes || sync_is_due() ||
                (stopping_ && waiting_.empty());
   return taken;
+}
+
+// Whether the waiting batch is independent of all those before it.
+bool Applier::may_pass(size_t position) const {
+  const ApplyBatch& batch = waiting_[position].batch;
+  const auto is_independent = [&](const Waiting& other) {
+    const PartitionState& state = other.batch.state;
+    return concerns_one_partition(other.batch) && state.partition != batch.state.partition && state.space != batch.state.space;
+  };
+  return concerns_one_partition(batch) &&
+         std::all_of(waiting_.begin(), waiting_.begin() + static_cast<ptrdiff_t>(position), is_independent);
+}
+
+Applier::Taken Applier::take_small() {
+  Taken taken;
+  if (!on_disk_ || lent_ || failed_) return taken;
+  if (items_.needs_write_back() || std::chrono::steady_clock::now() < pacer_.next_write()) return taken;
+  for (size_t i = 0; i < std::min(waiting_.size(), kPassedBatchesMax);) {
+    if (taken.bytes + waiting_[i].bytes <= limits_.now_bytes_max && may_pass(i)) {
+      take_batch(i, taken);
+    } else {
+      ++i;
+    }
+  }
+  return taken;
+}
+
+void Applier::wake_for_small_batches() {
+  if (!on_disk_ || waiting_.empty() || stopping_) return;
+  if (!small_thread_.joinable()) small_thread_ = std::thread([this] { run_small_batches(); });
+  small_may_pass_.notify_one();
+}
+
+void Applier::run_small_batches() {
+  name_this_thread("applier-small");
+  std::unique_lock lock(mutex_);
+  while (!stopping_) {
+    Taken taken = take_small();
+    if (taken.batches.empty()) {
+      small_may_pass_.wait(lock);
+      continue;
+    }
+    lent_ = true;
+    lock.unlock();
+    apply(taken);
+    run_room_callbacks();
+    lock.lock();
+    lent_ = false;
+    changed_.notify_one();
+  }
 }
 
 bool Applier::sync_is_due() const {
@@ -189,9 +248,12 @@ void Applier::run() {
       const auto pause = !failed_ && items_.has_dropped_rows() ? limits_.delete_pause : kWriteBackPause;
       const bool woken = changed_.wait_for(lock, pause, [&] { return wanted() || writes_back(); });
       if (writes_back() || (!woken && !failed_ && items_.has_applied_rows())) {
+        on_disk_ = true;
+        wake_for_small_batches();
         lock.unlock();  // others may apply meanwhile
         write_back();
         lock.lock();
+        on_disk_ = false;
       }
       const bool is_due = std::chrono::steady_clock::now() >= looked_at + pause && !lent_ && !failed_;
       if (!wanted() && !is_due) continue;
@@ -203,13 +265,15 @@ void Applier::run() {
     if (taken.batches.empty()) {
       update_pace();  // compactions catch up while nothing is written
     } else {
+      if (!failure() && items_.wants_write_back()) write_back();
+      throttle();
       apply(taken);
     }
     if (taken.sync) sync(taken);
     if (!stopping) delete_some();
     run_room_callbacks();
     std::lock_guard lock(mutex_);
-    busy_ = false;
+    busy_ = on_disk_ = false;
     if (stopping && waiting_.empty() && taken.sync) break;  // callers may have applied during an earlier sync
   }
   fail(stopped_applier());  // what came in at the last moment
@@ -226,8 +290,6 @@ void Applier::write_back() {
 }
 
 void Applier::apply(Taken& taken) {
-  if (!failure() && items_.wants_write_back()) write_back();
-  throttle();
   size_t rows = 0;
   for (const ApplyBatch& batch : taken.batches) rows += batch.rows.size();
   const auto begin = std::chrono::steady_clock::now();
@@ -271,6 +333,8 @@ Result<std::vector<SyncedIndex>> Applier::sync_all() {
   return items_.sync([this] {
     std::lock_guard lock(mutex_);
     busy_ = false;
+    on_disk_ = true;
+    wake_for_small_batches();
   });
 }
 

@@ -2,6 +2,8 @@
 // apply (two wake-ups less for a small batch). Its thread writes back to LevelDB what was applied, holds back by level-0 files
 // before LevelDB would stop, syncs now and then so that logs can be cut and what is too old
 // forgotten, and deletes dropped spaces within the budget of background work.
+//
+// While that thread waits for the disk, a second one applies the small batches in the queue, past the large ones of other tables.
 #pragma once
 
 #include <chrono>
@@ -11,6 +13,7 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <unordered_map>
 #include <vector>
 
 #include "storage/items/compactor.h"
@@ -24,7 +27,7 @@ namespace stator::storage {
 
 // Called once its batch can be read from the store, or never will be. Cumulative like Committed
 // (committer_queue.h): of several batches of one partition in one write only the newest one's callback runs.
-// On the applier's thread: short.
+// On one of the applier's threads: short.
 using Applied = std::function<void(const Result<void>&)>;
 // Up to where each partition is durable; the error where that, or a write, failed. On the applier's thread.
 using ItemsSynced = std::function<void(const Result<std::vector<SyncedIndex>>&)>;
@@ -77,6 +80,7 @@ class Applier {
     ApplyBatch batch;
     Applied applied;
     size_t bytes;
+    uint64_t number;  // so many batches were accepted before it
   };
   struct SyncRequest {
     uint64_t after;  // so many batches were accepted before it
@@ -85,12 +89,18 @@ class Applier {
   struct Taken {
     std::vector<ApplyBatch> batches;
     std::vector<Applied> callbacks;
+    std::unordered_map<PartitionId, size_t> newest;  // the position of each partition's last batch
     size_t bytes = 0;
     std::vector<SyncRequest> syncs;
     bool sync = false;
   };
   void run();
   Taken take();
+  void take_batch(size_t position, Taken& taken);  // by mutex_
+  bool may_pass(size_t position) const;            // by mutex_
+  Taken take_small();                              // by mutex_
+  void run_small_batches();
+  void wake_for_small_batches();  // by mutex_
   void apply(Taken& taken);
   Result<void> write(std::span<const ApplyBatch> batches);
   void sync(Taken& taken);
@@ -111,10 +121,10 @@ class Applier {
   const CallbackScope scope_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
+  std::condition_variable small_may_pass_;
   std::deque<Waiting> waiting_;                          // by mutex_
   size_t waiting_bytes_ = 0;                             // by mutex_
   uint64_t accepted_ = 0;                                // by mutex_: batches, ever
-  uint64_t taken_ = 0;                                   // by mutex_: of those, out of the queue
   std::deque<SyncRequest> sync_requests_;                // by mutex_
   std::vector<std::function<void()>> waiting_for_room_;  // by mutex_
   std::optional<Error> failed_;                          // by mutex_
@@ -124,11 +134,13 @@ class Applier {
   std::chrono::steady_clock::time_point applied_at_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point synced_at_ = applied_at_;
   bool busy_ = false;                                    // by mutex_: the thread has taken something
-  bool lent_ = false;                                    // by mutex_: a caller applies
+  bool on_disk_ = false;                                 // by mutex_: the thread writes back or syncs
+  bool lent_ = false;                                    // by mutex_: a caller or the second thread applies
   os::Pacer deletions_{limits_.budget, os::BackgroundClass::kDeletion};  // the thread's
   std::chrono::steady_clock::time_point deleted_at_{};   // the thread's: when rows were deleted last
   WritePacer pacer_;                                     // by mutex_
   Compactor compactor_;
+  std::thread small_thread_;  // by mutex_ until stopping_; starts on demand
   std::thread thread_;
 };
 

@@ -203,6 +203,39 @@ TEST_F(ApplierTest, ReadersDoNotWaitForASync) {
   files_.ask = [](std::string_view) { return leveldb::Status::OK(); };
 }
 
+TEST_F(ApplierTest, DuringASyncSmallBatchesPassOnlyThoseOfOtherTables) {
+  const std::array spaces{*items_->allocate_space(), *items_->allocate_space()};
+  std::promise<void> entered, go;
+  std::atomic<bool> met{false};
+  files_.ask = [&](std::string_view operation) {
+    if (operation == "sync" && !met.exchange(true)) {
+      entered.set_value();
+      go.get_future().wait();
+    }
+    return leveldb::Status::OK();
+  };
+  Applier applier(*items_, {.sync_every_bytes = 1000});
+  submit(applier, batch(1, 2000));
+  entered.get_future().wait();
+  std::atomic<bool> syncing{true};
+  const Applied waits = [&](const Result<void>&) { EXPECT_FALSE(syncing); };
+  submit(applier, batch(2, 100'000), waits);
+  submit(applier, {state_of(a_, spaces[0], 3), {}, {}, {}}, waits);            // the same partition after a snapshot
+  submit(applier, {state_of(address(3, 13), spaces[0], 3), {}, {}, {}}, waits);  // the other half of its split
+  std::promise<void> passed, synced;
+  applier.request_sync([&](const auto&) {
+    EXPECT_EQ(3U, items_->partition_state(a_.partition)->applied.index);
+    synced.set_value();
+  });
+  submit(applier, {state_of(address(2, 12), spaces[1], 1), {}, {}, {}}, [&](const Result<void>&) { passed.set_value(); });
+  EXPECT_EQ(std::future_status::ready, passed.get_future().wait_for(std::chrono::seconds(60)));
+  syncing = false;
+  go.set_value();
+  synced.get_future().wait();
+  applier.stop();
+  files_.ask = [](std::string_view) { return leveldb::Status::OK(); };
+}
+
 TEST_F(ApplierTest, WhoWaitsForRoomHearsOfAFailure) {
   std::promise<void> entered, go;
   std::atomic<bool> met{false};
@@ -219,9 +252,10 @@ TEST_F(ApplierTest, WhoWaitsForRoomHearsOfAFailure) {
   });
   submit(applier, batch(1, 300'000));  // enough to be written back
   entered.get_future().wait();
-  ApplyBatch next = batch(2, 5000);
+  submit(applier, batch(2, 100'000));  // too large to be applied meanwhile
+  ApplyBatch next = batch(3, 5000);
   Applied none;
-  for (Index index = 3; applier.try_apply(next, none); ++index) next = batch(index, 5000);
+  EXPECT_FALSE(applier.try_apply(next, none));
   std::promise<void> heard;
   applier.when_room([&] { heard.set_value(); });
   go.set_value();
