@@ -52,16 +52,23 @@ bool CompactionScheduler::is_next(size_t database, Clock::time_point now) const 
 
 // A lower priority would not do: an unprivileged thread cannot take it back, and would be kept waiting with LevelDB's mutex.
 bool CompactionScheduler::yield(size_t database) {
-  {
-    const os::MutexLock lock(mutex_);
-    const auto is_behind = [this](size_t one)
-                               REQUIRES(mutex_) { return databases_[one].need.level0_files >= kLevel0FilesBehind; };
-    const bool is_awaited =
-        stopped_ || demand_ > 0 || claims_ > 0 || databases_[database].urgency > 0 || !databases_[database].compacting;
-    if (is_awaited || is_behind(database) || std::ranges::any_of(waiting_, is_behind)) return false;
+  constexpr std::chrono::milliseconds kSpreadingPause{1};  // for 64 KiB
+  os::MutexLock lock(mutex_);
+  const auto is_behind = [this](size_t one) REQUIRES(mutex_) { return databases_[one].need.level0_files >= kLevel0FilesBehind; };
+  if (stopped_ || demand_ > 0 || claims_ > 0 || is_behind(database) || std::ranges::any_of(waiting_, is_behind)) return false;
+  if (flushes_ == 0 && Clock::now() < spread_until_) {
+    changed_.wait_for(lock, kSpreadingPause);
+    return true;
   }
+  if (databases_[database].urgency > 0 || !databases_[database].compacting) return false;
+  lock.unlock();
   std::this_thread::yield();
   return true;
+}
+
+void CompactionScheduler::spread_writes_until(Clock::time_point end) {
+  const os::MutexLock lock(mutex_);
+  spread_until_ = end;
 }
 
 void CompactionScheduler::postpone_optional() {

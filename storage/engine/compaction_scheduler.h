@@ -58,6 +58,9 @@ class CompactionScheduler {
   // Called by the work of run() between its pieces. Returns whether it offered the processor to other threads.
   bool yield(size_t database);
   void postpone_optional();
+  // Until `end`, yield() holds flushes and compactions below the speed of a cloud's volume, unless they are behind or asked for.
+  // At full speed they use up its allowance, and the log's syncs wait for the next one.
+  void spread_writes_until(std::chrono::steady_clock::time_point end);
   // Counts the reasons for which the database's work starts at once.
   void change_urgency(size_t database, int change);
   // Counts the reasons for which optional compactions are not held to their rate.
@@ -88,6 +91,7 @@ class CompactionScheduler {
   bool optional_running_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;
   Clock::time_point next_optional_ GUARDED_BY(mutex_);
+  Clock::time_point spread_until_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::storage

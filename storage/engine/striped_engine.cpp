@@ -61,6 +61,8 @@ Result<void> StripedEngine::sync() {
 
 void StripedEngine::postpone_optional_compactions() { scheduler_->postpone_optional(); }
 
+void StripedEngine::spread_table_writes_until(std::chrono::steady_clock::time_point end) { scheduler_->spread_writes_until(end); }
+
 uint64_t StripedEngine::spare_bytes(const std::function<uint64_t(const Engine&)>& dead_bytes) const {
   std::vector<uint64_t> needs;
   needs.reserve(stripes() + 1);

@@ -75,6 +75,8 @@ class StripedEngine {
   uint64_t spare_bytes(const std::function<uint64_t(const Engine&)>& dead_bytes = nullptr) const;
   // For some seconds, only levels over their size and rewrites lead to compactions.
   void postpone_optional_compactions();
+  // See CompactionScheduler::spread_writes_until().
+  void spread_table_writes_until(std::chrono::steady_clock::time_point end);
   // The following are Engine's, over all stripes.
   Result<void> flush();
   std::optional<Error> failure() const;

@@ -23,6 +23,7 @@ constexpr uint64_t kSpaceGarbageBytesMin = 64 * 1024;
 constexpr uint64_t kStoredBytesPerGarbageByte = 64;
 constexpr uint64_t kGarbageBytesEnough = 16 * 1024 * 1024;
 constexpr uint64_t kSettledGrowthDivisor = 32;  // deletions have settled if a tick adds less than this part of the garbage
+constexpr double kSpreadWriteRateMax = 16e6;    // bytes per second, with which slow flushes keep up
 constexpr std::chrono::milliseconds kSnapshotPoll{10};  // most snapshots last for one page
 
 uint64_t bytes_logged_by(const StripedEngine& engine) {
@@ -104,8 +105,11 @@ void Compactor::run() {
 void Compactor::tick(Clock::time_point now) {
   const uint64_t logged = bytes_logged_by(items_.engine());
   const std::chrono::duration<double> elapsed = now - std::exchange(ticked_at_, now);
-  busy_ = static_cast<double>(logged - std::exchange(logged_at_tick_, logged)) >
-          static_cast<double>(limits_.busy_bytes_per_second) * elapsed.count();
+  const double bytes_per_second = static_cast<double>(logged - std::exchange(logged_at_tick_, logged)) / elapsed.count();
+  busy_ = bytes_per_second > static_cast<double>(limits_.busy_bytes_per_second);
+  // However slowly a job writes, its rows reach the tables in bursts.
+  if (limits_.budget != nullptr && limits_.budget->limits(os::BackgroundClass::kJob) && bytes_per_second < kSpreadWriteRateMax)
+    items_.engine().spread_table_writes_until(now + 2 * limits_.tick);
   if (items_.engine().failure()) return;
   if (plan_awaits_room_ || items_.has_dropped_rows()) wake();  // the applier does that only once it has deleted them all
   if (items_.engine().spare_bytes() == 0) items_.engine().postpone_optional_compactions();

@@ -125,6 +125,15 @@ TEST_F(CompactionSchedulerTest, ACompactionYieldsUnlessWritersWouldWaitForIt) {
   behind.get();
 }
 
+TEST_F(CompactionSchedulerTest, AFlushPausesWhileWritesAreSpreadUnlessItWasAskedFor) {
+  scheduler_.change_urgency(0, 1);
+  scheduler_.spread_writes_until(std::chrono::steady_clock::time_point::max());
+  EXPECT_TRUE(scheduler_.yield(0));
+  scheduler_.run_in_turn(0, [&] { EXPECT_FALSE(scheduler_.yield(0)); });
+  scheduler_.spread_writes_until(std::chrono::steady_clock::now());
+  EXPECT_FALSE(scheduler_.yield(0));
+}
+
 // The scheduler takes what is not over its size for optional, so this must agree with the LevelDB that is linked.
 TEST(CompactionSizes, LevelDbCompactsUntilNoLevelIsOverItsSize) {
   FaultyFileSystem files;
