@@ -32,8 +32,9 @@ BackgroundLedger::Seconds BackgroundLedger::time_to_pay(BackgroundClass work, Re
 }
 
 WorkUnits BackgroundLedger::piece() const {
-  constexpr double kPieceSeconds = 0.012;
-  return std::max(kPieceMin, static_cast<WorkUnits>(rate_ * kPieceSeconds));
+  // At the maximum, a piece has to cover several commits.
+  const double seconds = std::lerp(0.004, 0.012, rate_ / BackgroundRate::kMax);
+  return std::max(kPieceMin, static_cast<WorkUnits>(rate_ * seconds));
 }
 
 }  // namespace stator::os

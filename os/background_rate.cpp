@@ -8,8 +8,11 @@ namespace stator::os {
 namespace {
 
 constexpr double kLateShareTarget = 0.01;
-constexpr double kRateGain = 0.05;   // the growth in a period without a late request
+constexpr double kRateGain = 0.05;  // the growth in a period without a late request
+constexpr double kStartingGrowth = 1.5;
 constexpr double kRateCutMax = 0.5;  // so that one stall does not decide the rate
+constexpr double kNoiseMax = 0.1;    // a higher share means overload
+constexpr double kRatePerRecentWorkMax = 8;
 constexpr double kRecentWeight = 0.2;
 
 }  // namespace
@@ -21,13 +24,20 @@ void BackgroundRate::update(model::LateRequests requests, WorkUnits spent) {
     rate_ = kMax;
     return;
   }
-  const double late_share = static_cast<double>(requests.late) / static_cast<double>(std::max<uint64_t>(requests.all, 1));
-  if (late_share > kLateShareTarget) doubles_ = false;
-  rate_ *= doubles_ ? 2 : std::exp(std::max(kRateGain * (1 - late_share / kLateShareTarget), -kRateCutMax));
-  // A rate that was not tried proves nothing, so new work starts moderately.
   const bool is_idle = recent_work_ < kMin / 16;
-  if (is_idle) doubles_ = true;
-  rate_ = std::clamp(rate_, kMin, is_idle ? kInitial : kMax);
+  // A period in which no request ends may be a stall, so it is no reason to speed up.
+  if (requests.all != 0) {
+    const double late_share = static_cast<double>(requests.late) / static_cast<double>(requests.all);
+    if (is_idle) {
+      recent_noise_ += (late_share - recent_noise_) / 10;
+      if (recent_noise_ <= kNoiseMax) lasting_noise_ += (recent_noise_ - lasting_noise_) / 600;
+    }
+    const double target = kLateShareTarget + std::min(recent_noise_, lasting_noise_);
+    is_starting_ = (is_starting_ || is_idle) && late_share <= target;
+    rate_ *= is_starting_ ? kStartingGrowth : std::exp(std::max(kRateGain * (1 - late_share / target), -kRateCutMax));
+  }
+  // A rate that was not tried proves nothing, so new work starts moderately.
+  rate_ = std::clamp(rate_, kMin, std::clamp(kRatePerRecentWorkMax * recent_work_, kInitial, kMax));
 }
 
 }  // namespace stator::os

@@ -1,4 +1,4 @@
-// BackgroundRate finds the rate of background work at which one request in a hundred is late (client_delays.h). Pure.
+// BackgroundRate finds the rate of background work at which one more request in a hundred is late (client_delays.h). Pure.
 #pragma once
 
 #include <chrono>
@@ -19,7 +19,7 @@ class BackgroundRate {
   static constexpr std::chrono::milliseconds kPeriod{100};
   // In units per second. At the maximum, nothing waits.
   static constexpr double kMin = 8e6;
-  static constexpr double kInitial = 64e6;
+  static constexpr double kInitial = 32e6;
   static constexpr double kMax = 1024e6;
 
   // Takes the requests and the background work of one period.
@@ -27,11 +27,14 @@ class BackgroundRate {
   double per_second() const { return rate_; }
 
  private:
-  static constexpr int kQuietPeriods = 5;
+  static constexpr int kQuietPeriods = 10;
 
   double rate_ = kMax;
-  bool doubles_ = true;  // no request has been late since the work began
+  bool is_starting_ = true;  // no request has been late since the work began
   int periods_without_clients_ = kQuietPeriods;
+  // The share of late requests without background work, averaged over seconds and over a minute.
+  double recent_noise_ = 0;
+  double lasting_noise_ = 0;
   double recent_work_ = 0;  // per second
 };
 

@@ -17,6 +17,7 @@ struct TimedRequest {
   uint64_t bytes = 0;
   std::chrono::microseconds queued{};  // never counts as usual
   std::chrono::microseconds served{};  // waiting for disks and for other nodes
+  bool shed = false;                   // it was refused or dropped, which counts as late
 };
 
 class ClientDelays {

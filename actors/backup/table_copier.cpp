@@ -124,7 +124,7 @@ ArchiveResult<LogEnds> TableCopier::find_ends(model::Stamp until) {
   return ends;
 }
 
-// Changes are not paced, because the archive has to keep up with the writes.
+// This is not paced, because point-in-time recovery has to keep up with the writes.
 ArchiveResult<void> TableCopier::read_partition(model::PartitionId partition, uint64_t& next, uint64_t last, const Take& take) {
   if (last + 1 < next) return ArchiveFailure(ArchiveError{"The archive is ahead of the partition's log", true});
   std::string lines;  // more than a page only while an entry is larger than one
@@ -166,6 +166,7 @@ ArchiveResult<void> TableCopier::read_changes(TableCopy& copy) {
     if (position > last) continue;  // an earlier attempt has stored them, and perhaps a few more
     auto read = read_partition(model::PartitionId(partition), position, last, [&](const std::string& lines, uint64_t through) {
       position = through + 1;
+      client_.pay(os::units_to_read(0, lines.size()));
       return record(out.add(lines));
     });
     if (!read.ok()) return read;

@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <optional>
+#include <utility>
 
 #include "actors/backup/job_errors.h"
 #include "actors/runtime/clock.h"
@@ -59,10 +60,12 @@ ArchiveResult<void> end_export(ArchiveClient& client, const std::string& id, uin
 }
 
 archive::Result<void> TableExporter::read(const archive::ObjectStore& store, archive::ExportFiles& files, model::Stamp time) {
-  const auto wrote = [this](archive::Result<void> done, size_t bytes) -> archive::Result<void> {
+  os::WorkUnits unpaid = 0;
+  const auto wrote = [this, &unpaid](archive::Result<void> done, size_t bytes) -> archive::Result<void> {
     bucket_failed_ = !done;
     ArchiveClient::add_progress(1);
-    if (done && !client_.pay(os::units_to_read(1, bytes))) return taken_over();
+    unpaid += os::units_to_read(1, bytes);
+    if (done && unpaid >= client_.piece() && !client_.pay(std::exchange(unpaid, 0))) return taken_over();
     return done;
   };
   const std::string folder = archive::recovery_folder(record_.uuid, timeline_.since);
@@ -81,8 +84,9 @@ archive::Result<void> TableExporter::read(const archive::ObjectStore& store, arc
   if (!record_.incremental())
     return archive::read_moment(store, *snapshot, scratch,
                                 [&](std::string_view item) { return wrote(files.add(item), item.size()); });
-  return archive::read_window(store, *snapshot, record_.from, scratch,
-                              [&](const archive::ItemChange& change) { return wrote(files.add(change), 0); });
+  return archive::read_window(store, *snapshot, record_.from, scratch, [&](const archive::ItemChange& change) {
+    return wrote(files.add(change), change.before.size() + change.after.size());
+  });
 }
 
 archive::Result<api::ExportOutcome> TableExporter::write(uint32_t attempt) {

@@ -14,7 +14,7 @@ void DelayExchange::add(model::LateRequests requests) {
 void DelayExchange::tick(std::chrono::steady_clock::time_point now) {
   if (now < period_end_) return;
   period_end_ = now + os::BackgroundRate::kPeriod;
-  const model::LateRequests own = own_ ? own_->take() : model::LateRequests{};
+  const model::LateRequests own = own_->take();
   if (auto* link = view_.link.load(); link != nullptr && own.all != 0) {
     const std::string body = cluster::encode_late_requests(own);
     for (const model::NodeId node : view_.connections.reached())

@@ -14,7 +14,7 @@ namespace stator::actors {
 
 class DelayExchange {
  public:
-  // `view` and `budget` outlive this. `own` is null if the node has no gateway.
+  // `view` and `budget` outlive this.
   DelayExchange(ClusterView& view, os::BackgroundBudget& budget, std::shared_ptr<os::ClientDelays> own)
       : view_(view), budget_(budget), own_(std::move(own)) {}
 

@@ -82,7 +82,7 @@ struct NodeOptions {
   storage::VectorOptions vectors = {};
   size_t actor_threads = 1;
   std::shared_ptr<NodeMemory> memory = nullptr;  // shared with its HTTP server; null: the default shares
-  std::shared_ptr<os::ClientDelays> client_delays = nullptr;  // shared with its gateway; null: background work is not paced
+  std::shared_ptr<os::ClientDelays> client_delays = std::make_shared<os::ClientDelays>();  // shared with its gateway
   uint64_t changes_in_memory_bytes = uint64_t{256} << 20U;  // of stream records, where in_memory; the oldest go
   cluster::SplitPolicy splits = {};  // `throttling` above overrides the field of that name
   std::function<CpuReading()> read_cpu = nullptr;  // called every second, by one thread; null: the CPU time is not measured

@@ -135,6 +135,8 @@ TEST(HealthJudge, ReportsSurviveTheWire) {
   for (const HealthReport& report : {HealthReport{}, filled})
     EXPECT_EQ(decode_health_report(encode_health_report(report)).value(), report);
   EXPECT_FALSE(decode_health_report("no message").ok());
+  EXPECT_EQ(decode_late_requests(encode_late_requests({3, 70})).value(), (model::LateRequests{3, 70}));
+  EXPECT_FALSE(decode_late_requests("no message").ok());
   EXPECT_EQ(Verdict::from_bits(1U << 31U), Verdict{Impairment::kUnspecified});
 }
 
