@@ -42,7 +42,7 @@ milliseconds BackgroundBudget::pause(BackgroundClass work, Receipt receipt) {
   advance();
   const auto time = std::chrono::ceil<milliseconds>(ledger_.time_to_pay(work, receipt));
   // Small pieces slow a job down even if it never waits, because each takes a round trip.
-  if (time != milliseconds(0) || (work == BackgroundClass::kJob && ledger_.piece() == BackgroundLedger::kPieceMin))
+  if (time != milliseconds(0) || (work == BackgroundClass::kJob && rate_.per_second() < BackgroundRate::kInitial))
     classes_[static_cast<size_t>(work)].limited_until = now_ + kLimitShownFor;
   return std::min(time, BackgroundRate::kPeriod);
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace stator::os {
 
@@ -16,12 +17,18 @@ double BackgroundLedger::credit(Account& account, double units) const {
 }
 
 void BackgroundLedger::advance(Seconds elapsed) {
+  if (const Account& jobs = accounts_[static_cast<size_t>(BackgroundClass::kJob)]; jobs.earned >= jobs.spent)
+    since_piece_ += elapsed;
   double left = rate_ >= BackgroundRate::kMax ? HUGE_VAL : rate_ * elapsed.count();
   for (size_t i = 0; i < accounts_.size(); ++i) left -= credit(accounts_[i], kBackgroundRatesMin[i] * elapsed.count());
   for (Account& account : accounts_) left -= credit(account, left);
 }
 
 BackgroundLedger::Receipt BackgroundLedger::spend(BackgroundClass work, WorkUnits units) {
+  constexpr Seconds kPieceTimeMax{1};  // a longer time lies between two jobs
+  if (work == BackgroundClass::kJob) {
+    if (const Seconds time = std::exchange(since_piece_, {}); time < kPieceTimeMax) piece_time_ += (time - piece_time_) / 8;
+  }
   return accounts_[static_cast<size_t>(work)].spent += units;
 }
 
@@ -32,9 +39,10 @@ BackgroundLedger::Seconds BackgroundLedger::time_to_pay(BackgroundClass work, Re
 }
 
 WorkUnits BackgroundLedger::piece() const {
+  constexpr double kPieceMin = 256e3;
   // At the maximum, a piece has to cover several commits.
   const double seconds = std::lerp(0.004, 0.012, rate_ / BackgroundRate::kMax);
-  return std::max(kPieceMin, static_cast<WorkUnits>(rate_ * seconds));
+  return static_cast<WorkUnits>(std::max({kPieceMin, rate_ * seconds, BackgroundRate::kMin * piece_time_.count()}));
 }
 
 }  // namespace stator::os

@@ -27,9 +27,9 @@ class BackgroundLedger {
   // Returns zero once the receipt is paid for, and otherwise the least time until then at the present rate.
   Seconds time_to_pay(BackgroundClass work, Receipt receipt) const;
 
-  // Requests wait behind whole pieces, so these shrink with the rate.
+  // Requests wait behind whole pieces, so these shrink with the rate. But they stay so large that a job reaches its minimum
+  // even if each piece waits for slow disks or distant nodes.
   WorkUnits piece() const;
-  static constexpr WorkUnits kPieceMin = 256'000;
 
  private:
   struct Account {
@@ -41,6 +41,9 @@ class BackgroundLedger {
 
   double rate_ = BackgroundRate::kMax;
   std::array<Account, kBackgroundRatesMin.size()> accounts_{};
+  // The time between two pieces of jobs, without their waits for the budget: since the last piece, and on average.
+  Seconds since_piece_{};
+  Seconds piece_time_{};
 };
 
 }  // namespace stator::os

@@ -10,21 +10,20 @@ namespace {
 constexpr double kLateShareTarget = 0.01;
 constexpr double kRateGain = 0.05;  // the growth in a period without a late request
 constexpr double kStartingGrowth = 1.5;
-constexpr double kRateCutMax = 0.5;  // so that one stall does not decide the rate
-constexpr double kNoiseMax = 0.1;    // a higher share means overload
-constexpr double kRatePerRecentWorkMax = 8;
-constexpr double kRecentWeight = 0.2;
+constexpr double kRateCutMax = 0.5;              // so that one stall does not decide the rate
+constexpr double kNoiseMax = 0.1;                // a higher share means overload
+constexpr WorkUnits kTrickleUnitsMax = 200'000;  // in one period, which is less than any job's piece
 
 }  // namespace
 
 void BackgroundRate::update(model::LateRequests requests, WorkUnits spent) {
-  recent_work_ += kRecentWeight * (static_cast<double>(spent) / std::chrono::duration<double>(kPeriod).count() - recent_work_);
+  periods_without_work_ = spent > kTrickleUnitsMax ? 0 : std::min(periods_without_work_ + 1, kIdlePeriods);
   periods_without_clients_ = requests.all != 0 ? 0 : std::min(periods_without_clients_ + 1, kQuietPeriods);
   if (periods_without_clients_ == kQuietPeriods) {
     rate_ = kMax;
     return;
   }
-  const bool is_idle = recent_work_ < kMin / 16;
+  const bool is_idle = periods_without_work_ == kIdlePeriods;
   // A period in which no request ends may be a stall, so it is no reason to speed up.
   if (requests.all != 0) {
     const double late_share = static_cast<double>(requests.late) / static_cast<double>(requests.all);
@@ -37,7 +36,7 @@ void BackgroundRate::update(model::LateRequests requests, WorkUnits spent) {
     rate_ *= is_starting_ ? kStartingGrowth : std::exp(std::max(kRateGain * (1 - late_share / target), -kRateCutMax));
   }
   // A rate that was not tried proves nothing, so new work starts moderately.
-  rate_ = std::clamp(rate_, kMin, std::clamp(kRatePerRecentWorkMax * recent_work_, kInitial, kMax));
+  rate_ = std::clamp(rate_, kMin, is_idle ? kInitial : kMax);
 }
 
 }  // namespace stator::os

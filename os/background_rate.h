@@ -28,6 +28,7 @@ class BackgroundRate {
 
  private:
   static constexpr int kQuietPeriods = 10;
+  static constexpr int kIdlePeriods = 15;
 
   double rate_ = kMax;
   bool is_starting_ = true;  // no request has been late since the work began
@@ -35,7 +36,7 @@ class BackgroundRate {
   // The share of late requests without background work, averaged over seconds and over a minute.
   double recent_noise_ = 0;
   double lasting_noise_ = 0;
-  double recent_work_ = 0;  // per second
+  int periods_without_work_ = kIdlePeriods;
 };
 
 }  // namespace stator::os

@@ -32,8 +32,7 @@ void ClientDelays::add(const TimedRequest& request, std::chrono::steady_clock::t
     estimate.micros.store(static_cast<uint32_t>(usual), kRelaxed);
   }
   const int64_t limit = 2 * usual + kToleratedDelayMicros + static_cast<int64_t>(request.bytes / kParsedBytesPerMicro);
-  const uint64_t late = request.shed || (request.queued + request.served).count() > limit ? 1 : 0;
-  counts_.fetch_add((late << 32U) + 1, kRelaxed);
+  count((request.queued + request.served).count() > limit);
 }
 
 model::LateRequests ClientDelays::take() {

@@ -17,12 +17,13 @@ struct TimedRequest {
   uint64_t bytes = 0;
   std::chrono::microseconds queued{};  // never counts as usual
   std::chrono::microseconds served{};  // waiting for disks and for other nodes
-  bool shed = false;                   // it was refused or dropped, which counts as late
 };
 
 class ClientDelays {
  public:
   void add(const TimedRequest& request, std::chrono::steady_clock::time_point now);
+  // A server error counts as late, because an overloaded node refuses requests quickly.
+  void add_failure() { count(true); }
   // Returns the counts since the previous call.
   model::LateRequests take();
 
@@ -32,6 +33,8 @@ class ClientDelays {
     std::atomic<uint32_t> micros{0};
     std::atomic<uint32_t> period{0};  // in which it last changed
   };
+
+  void count(bool late) { counts_.fetch_add((uint64_t{late} << 32U) + 1, std::memory_order_relaxed); }
 
   std::array<Estimate, size_t{1} << kSlotBits> usual_{};
   std::atomic<uint64_t> counts_{0};  // late requests in the upper half, and all in the lower one

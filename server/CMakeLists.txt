@@ -5,12 +5,12 @@ set(STATOR_ALONE serve/replace_store)
 set(STATOR_COLD *)
 set(STATOR_HOT init/import_files init/table_loader output/terminal recovery/audit_folders recovery/store_rebuild
                recovery/surviving_folder recovery/transaction_audit)
-stator_library(stator_server EXCLUDE "/server/serve/(restart|serve|server_health)\\.cpp$" HEADERS edge
+stator_library(stator_server EXCLUDE "/server/serve/(node_setup|restart|serve|server_health)\\.cpp$" HEADERS edge
                DEPS stator_archive stator_cluster stator_consumers stator_imports stator_net stator_storage spdlog::spdlog)
 target_link_libraries(stator_server PRIVATE tomlplusplus::tomlplusplus yaml-cpp)
 
 if(STATOR_CAF)
-  add_library(stator_serve STATIC serve/restart.cpp serve/serve.cpp serve/server_health.cpp)
+  add_library(stator_serve STATIC serve/node_setup.cpp serve/restart.cpp serve/serve.cpp serve/server_health.cpp)
   target_link_libraries(stator_serve PUBLIC stator_server stator_actors)
   stator_precompile(stator_serve edge)
   # One optimised unit, since every request passes through the gates that serve.cpp puts before the node.

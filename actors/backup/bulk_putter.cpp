@@ -30,6 +30,7 @@ constexpr uint64_t kStandardBulkBytesMax = uint64_t{100} << 30U, kAcceleratedBul
 
 constexpr uint64_t kPacedWindowsPerSecond = 4;
 constexpr size_t kBulkWindowLinesMin = 16;
+constexpr size_t kPacedWindowLinesMin = 512;  // each window costs a commit in group 0, and perhaps an object of reports
 constexpr std::chrono::milliseconds kBulkPause{50};
 constexpr int kBulkOutputAttempts = 13;
 constexpr std::chrono::seconds kBulkOutputPause{5};
@@ -265,7 +266,7 @@ ArchiveResult<void> BulkPutter::fill_window(archive::BulkReader& reader, Lines& 
   const os::WorkUnits piece = record_.accelerated ? UINT64_MAX : client_.piece();
   uint64_t bytes = 0, units = 0;
   for (size_t i = 0; i < window_lines_ && bytes < api::kBulkWindowBytes && units < units_max; ++i) {
-    if (os::units_to_write(i, bytes) >= piece) break;
+    if (i >= kPacedWindowLinesMin && os::units_to_write(i, bytes) >= piece) break;
     if (i == lines.size()) {
       auto line = reader.next(progress_.done);
       if (!line) return fail_in_object(line.error());

@@ -88,6 +88,8 @@ void GatewayMetrics::count_error(const ServedOperation* served, const api::Error
     STATOR_ASSERT(code < kErrorCodesMax, "error codes are few");
     error_counters_[code]->Increment();
   }
+  if (outcome == RequestOutcome::kSystemError && options_.delays != nullptr && (served == nullptr || served->client_work))
+    options_.delays->add_failure();
   if (served != nullptr && request != nullptr) return count_request(*served, *request, nullptr, outcome, 0);
   count_outcome(served, nullptr, outcome, 0, {});
 }
@@ -116,10 +118,12 @@ void GatewayMetrics::count_delay(const ServedOperation& served, const os::Reques
   using enum model::RequestPhase;
   const model::RequestTimes times = trace.times(outcome.end);
   const auto time_in = [&](model::RequestPhase phase) { return std::chrono::microseconds(times.micros_in(phase)); };
-  os::TimedRequest request{.kind = std::hash<std::string_view>()(outcome.request->table_name),
+  std::string_view table = outcome.request->table_name;
+  if (count_parts(*served.operation, *outcome.request, outcome.answer) != 0)
+    table = table_of_part(*served.operation, *outcome.request, 0);
+  os::TimedRequest request{.kind = std::hash<std::string_view>()(table),
                            .bytes = trace.bytes() + bytes,
-                           .served = time_in(kForwarding) + time_in(kReplication),
-                           .shed = times.shed != model::ShedReason::kNone};
+                           .served = time_in(kForwarding) + time_in(kReplication)};
   const bool reads = is_read(*outcome.request);
   for (const uint64_t part : {uint64_t{served.counted_as}, trace.place().value_or(os::RequestPlace{}).node, uint64_t{reads},
                               uint64_t{times.micros_in(kForwarding) != 0}, uint64_t{times.micros_in(kReplication) != 0},

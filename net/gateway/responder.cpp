@@ -98,7 +98,8 @@ void Responder::error(Exchange exchange, const ServedOperation* served, const ap
   const std::string_view operation = served == nullptr ? "unknown" : served->operation->name();
   const bool failed = !is_ordinary_result(exchange.request(), operation, error.code);
   const CallOutcome outcome{operation, request, nullptr, api::error_shape(error.code).name, failed, error.message};
-  if (served != nullptr && request != nullptr) metrics_.count_delay(*served, *exchange.trace(), outcome, response.body.size());
+  if (served != nullptr && request != nullptr && response.status < 500)
+    metrics_.count_delay(*served, *exchange.trace(), outcome, response.body.size());
   send(std::move(exchange), std::move(response), outcome);
 }
 

@@ -35,6 +35,7 @@
 #include "server/serve/bucket_rules.h"
 #include "server/serve/client_traffic.h"
 #include "server/serve/console_peers.h"
+#include "server/serve/node_setup.h"
 #include "server/serve/replace_store.h"
 #include "server/serve/replaced_cluster.h"
 #include "server/serve/requirement_keeper.h"

@@ -1,7 +1,6 @@
 // Sizes this process by its settings and its machine (server/settings/resource_plan.h).
 #pragma once
 
-#include "actors/node/node_options.h"
 #include "server/settings/config.h"
 
 namespace stator::server {
@@ -13,7 +12,5 @@ PlanInput plan_input_of(const ServeConfig& config);
 void keep_free_memory_longer(uint64_t memory_bytes);
 
 void log_plan(const PlanInput& input, const ResourcePlan& plan);
-
-actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePlan& plan);
 
 }  // namespace stator::server

@@ -42,7 +42,7 @@ struct ApplierLimits {
   // And at last so long after it: replicas are to hear of it when they may forget all requests.
   // (actors/replica/replica_driver.cpp holds it to be long enough.)
   std::chrono::milliseconds last_sync{305'000};
-  size_t now_bytes_max = 64 * 1024;  // of a batch for try_apply_now()
+  size_t now_bytes_max = 64 * 1024;  // of a batch for try_apply_now(), or of those that pass others
   size_t delete_rows = 500;  // of dropped spaces at a time
   std::chrono::milliseconds delete_pause{10};  // at least, between two of those
   os::BackgroundBudget* budget = nullptr;      // outlives the applier

@@ -62,7 +62,7 @@ def test_a_failing_backup_shows_its_error_until_it_succeeds(own_server, tmp_path
         assert (job["name"], job["table"]) == ("backup/" + arn.rpartition("/")[2], table)
         assert job["consecutive_failures"] >= 1 and str(archive) in job["last_error"]["message"]
         assert server.metric('stator_jobs{kind="backup",state="retrying"}') == 1
-        status = ("cluster", "status", "--admin", f"http://127.0.0.1:{server.admin_port}", "--json")
+        status = ("cluster", "status", "--admin", f"http://127.0.0.1:{server.admin_port}", "--output", "json")
         [shown] = wait_until(lambda: json.loads(run(*status).stdout).get("jobs"), "the command lists the backup")
         assert (shown["kind"], shown["table"], shown["items_per_second"], shown["remaining_seconds"]) == ("backup", table, 0, None)
         assert server.metric("stator_background_budget_rate") > 0

@@ -64,7 +64,7 @@ TEST(BackgroundRate, NewWorkStartsModeratelyAndSpeedsUpQuickly) {
   BackgroundRate rate;
   for (int i = 0; i < 1000; ++i) rate.update({0, 5}, 100'000);
   EXPECT_EQ(rate.per_second(), BackgroundRate::kInitial);
-  for (int i = 0; i < 10; ++i) rate.update({0, 5}, static_cast<WorkUnits>(rate.per_second() / 10));
+  for (int i = 0; i < 10; ++i) rate.update({0, 5}, i % 5 == 0 ? 256'000 : 0);  // its commits are slow
   EXPECT_EQ(rate.per_second(), BackgroundRate::kMax);
 }
 
@@ -102,6 +102,21 @@ TEST(BackgroundLedger, RepairsComeFirstAndNothingStarves) {
   EXPECT_EQ(shares_of(90e6, {kJob, kJob, kJob}), (Shares{30, 30, 30}));
   EXPECT_EQ(shares_of(90e6, {kDeletion, kJob, kRepair}), (Shares{5, 8, 77}));
   EXPECT_EQ(shares_of(BackgroundRate::kMin, {kRepair, kVectors, kJob, kDeletion, kCompaction}), (Shares{32, 100, 8, 5, 5}));
+}
+
+TEST(BackgroundLedger, AJobWithSlowCommitsStillGetsItsMinimum) {
+  BackgroundLedger ledger;
+  ledger.set_rate(BackgroundRate::kMin);
+  const auto piece_after = [&](milliseconds commit_time) {
+    for (int i = 0; i < 100; ++i) {
+      ledger.advance(commit_time);
+      const auto receipt = ledger.spend(BackgroundClass::kJob, ledger.piece());
+      while (ledger.time_to_pay(BackgroundClass::kJob, receipt).count() != 0) ledger.advance(milliseconds(1));
+    }
+    return static_cast<double>(ledger.piece());
+  };
+  EXPECT_NEAR(piece_after(milliseconds(200)), BackgroundRate::kMin / 5, 1000);
+  EXPECT_EQ(piece_after(milliseconds(2)), 256e3);
 }
 
 TEST(BackgroundLedger, IdleTimeIsNotSavedUp) {
@@ -149,7 +164,6 @@ TEST_F(ClientDelaysTest, ADistantNodeOrALargeItemIsNoDelay) {
   EXPECT_EQ(late({.kind = 2, .served = milliseconds(80)}), 0U);
   EXPECT_EQ(late({.kind = 1, .bytes = 400'000, .served = milliseconds(40)}), 0U);
   EXPECT_EQ(late({.kind = 1, .served = milliseconds(40)}), 1000U);
-  EXPECT_EQ(late({.kind = 3, .shed = true}), 1000U);
 }
 
 TEST_F(ClientDelaysTest, ASlowerDiskBecomesUsualButAQueueDoesNot) {
