@@ -22,3 +22,8 @@ struct LateRequests {
   late @0 :UInt64;
   all @1 :UInt64;
 }
+
+# All jobs that the sender keeps, whichever node leads their tables (actors/runtime/job_leases.h).
+struct JobLeases {
+  names @0 :List(Data);  # as in /jobs
+}

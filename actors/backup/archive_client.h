@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/runtime/job.h"
+#include "actors/runtime/job_leases.h"
 #include "actors/runtime/node_context.h"
 #include "api/internal/archive_read.h"
 #include "api/internal/archive_report.h"
@@ -52,6 +53,9 @@ struct ArchiveServices {
   uint64_t clock_margin_micros = 0;
   std::chrono::seconds interval{60};  // between two visits of a table with recovery to a point in time
   std::function<std::vector<model::TimeSpan>()> clock_runs;
+  JobLeases* leases = nullptr;
+  std::function<bool()> can_keep_jobs;  // of tables that another node leads
+  std::function<void(const JobLeases::Names&)> announce_leases;
 
   std::shared_ptr<const cluster::ClusterState> desired_state() const { return node->state(); }
   archive::OwnClock clock() const { return {clock_runs(), static_cast<uint64_t>(std::chrono::microseconds(interval).count())}; }

@@ -20,6 +20,8 @@ constexpr std::chrono::minutes kArchiveWarningsPeriod{1};
 constexpr std::chrono::seconds kWaitReportTimeout{5};
 // Earlier progress does not show that a wait is over, since a step may repeat some work before it fails again.
 constexpr std::chrono::seconds kWaitOverTime{5};
+// After so many failures in a row a job follows its leader again, which may be able to reach the archive.
+constexpr uint32_t kKeptJobFailuresMax = 5;
 // The memory that a step reserves, by lane: for an object with its packed form, for sorting too, and for the longest lines.
 constexpr std::array<uint64_t, 4> kArchiveStepBytes{0, uint64_t{20} << 20U, uint64_t{30} << 20U, uint64_t{80} << 20U};
 
@@ -73,6 +75,11 @@ void ArchiveJobs::want(ArchiveJob wanted) {
 }
 
 void ArchiveJobs::hurry(const std::string& name, JobTime now) { scheduler_.run_by(name, now + kArchiveSettleTime); }
+
+bool ArchiveJobs::has_progress(const std::string& name) const {
+  const auto memory = memories_.find(name);
+  return memory != memories_.end() && scheduler_.contains(name) && memory->second->has_progress;
+}
 
 bool ArchiveJobs::found_archive_full(const std::string& name) const {
   const auto memory = memories_.find(name);
@@ -128,6 +135,7 @@ void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, Archi
   const ArchiveClient::StepScope scope(step, progressed);
   step.set_progress(0);
   memory.cancellable = job.lane != ArchiveLane::kShort;
+  if (job.lane == ArchiveLane::kLong) memory.has_progress = true;
   if (memory.awaits_turn.exchange(false)) publish({});
   const auto lane = static_cast<size_t>(job.lane);
   client_.services().memory->change(0, kArchiveStepBytes[lane]);
@@ -136,6 +144,8 @@ void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, Archi
   --running_[lane];
   client_.services().memory->change(kArchiveStepBytes[lane], 0);
   memory.cancellable = false;
+  const bool resumable = memory.backup.copy || memory.recovery.copy;
+  memory.has_progress = resumable && (done.ok() || step.consecutive_failures() + 1 < kKeptJobFailuresMax);
   const bool full = !done.ok() && done.error().full;
   if (!full) memory.no_room.clear();
   memory.archive_full = full && memory.no_room.confirm();

@@ -39,6 +39,7 @@ struct ArchiveJobMemory {
   std::atomic<uint64_t> idle_at_claim{0};   // of a recovery whose table was idle: the time of the claim before that visit
   std::atomic<bool> awaits_turn{false};     // its description says that its lane is full
   std::atomic<uint64_t> enabled{0};         // of a recovery: when it was turned on, according to the latest visit
+  std::atomic<bool> has_progress{false};    // another node would have to repeat work
   RepeatedFinding no_room;
   RepeatedFinding emptied;  // the folder of a cancelled backup
   RecoveryArchiver::Memory recovery;
@@ -67,6 +68,8 @@ class ArchiveJobs {
   void keep(const std::string& name) { recorded_.insert(name); }
   // The job's next step comes soon, unless the last one failed.
   void hurry(const std::string& name, JobTime now);
+  // ArchiveJobMemory::has_progress, or false.
+  bool has_progress(const std::string& name) const;
   bool found_archive_full(const std::string& name) const;
   // ArchiveJobMemory::idle_at_claim, or 0.
   model::Stamp idle_at_claim(const std::string& name) const;

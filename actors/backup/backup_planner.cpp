@@ -78,6 +78,7 @@ void BackupPlanner::plan(const JobStep& step) {
     }
     jobs_.end_plan();
   }
+  if (const auto leases = client_.services().leases->end_round()) client_.services().announce_leases(*leases);
   if (!unreadable_.empty()) step.fail(*unreadable_.begin() + ": its record cannot be read, so it is skipped");
 }
 
@@ -85,9 +86,16 @@ bool BackupPlanner::has_keys_to_seal() const {
   return client_.services().store && client_.store().has_new_master_key() && leads_metadata();
 }
 
-bool BackupPlanner::owns(const cluster::ClusterState& state, const model::Table& table) const {
-  const auto partitions = state.partitions_of(table.id);
+bool BackupPlanner::leads(const cluster::ClusterState& state, const model::Table* table) const {
+  if (table == nullptr) return leads_metadata();
+  const auto partitions = state.partitions_of(table->id);
   return !partitions.empty() && client_.node().leads(partitions.front()->id);
+}
+
+bool BackupPlanner::owns(const cluster::ClusterState& state, const model::Table* table, const std::string& job) {
+  const ArchiveServices& services = client_.services();
+  const bool can_keep = jobs_.has_progress(job) && services.can_keep_jobs();
+  return services.leases->should_run(job, {.leads = leads(state, table), .can_keep = can_keep});
 }
 
 ArchiveJob::Work BackupPlanner::with_archive(Access access, ArchiveJob::Work work) {
@@ -180,7 +188,7 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
   const model::Table* table = ArchiveClient::find(state, backup.table.name, backup.table.uuid);
   // A deleted table stays for its last backup.
   if (table == nullptr) table = state.find(model::deleted_table_name(backup.table.name, backup.table.id));
-  if (table == nullptr || !owns(state, *table)) return;
+  if (table == nullptr || !owns(state, table, "backup/" + backup.id)) return;
   // Only the deleted table's history can make room for its last backup. The cluster keeps the items meanwhile.
   if (backup.system() && jobs_.found_archive_full("backup/" + backup.id)) {
     const auto recovery = recovery_record_of(state, table->uuid);
@@ -208,7 +216,7 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
   if (!recovery->on()) return;
   jobs_.keep(name);
   const model::Table* table = ArchiveClient::find(state, recovery->table, uuid);
-  if (table == nullptr || !owns(state, *table)) return;
+  if (table == nullptr || !owns(state, table, name)) return;
   const auto read = holds_.reads_timeline(uuid, recovery->current().since);
   // Until the table can be restored at all, and while a restore or an export waits for it, visits follow each other at once.
   if (recovery->latest == model::Stamp{} || (read && read->to > recovery->latest)) jobs_.hurry(name, now_);
@@ -280,7 +288,7 @@ void BackupPlanner::plan_export(const cluster::ClusterState& state, const api::E
     job.work = [this, id = record.id, gone](ArchiveJobMemory&, uint32_t) { return end_export(client_, id, 0, gone); };
     return jobs_.want(std::move(job));
   }
-  if (recovery->awaits(record.time) || !(table != nullptr ? owns(state, *table) : leads_metadata())) return;
+  if (recovery->awaits(record.time) || !owns(state, table, "export/" + record.id)) return;
   const model::PartitionId first = table != nullptr ? state.partitions_of(table->id).front()->id : model::PartitionId{};
   job.lane = ArchiveLane::kLong;
   job.work = with_archive(Access::kRead, [this, record, timeline, first](ArchiveJobMemory&, uint32_t failures) {
@@ -292,7 +300,7 @@ void BackupPlanner::plan_export(const cluster::ClusterState& state, const api::E
 void BackupPlanner::plan_bulk_put(const cluster::ClusterState& state, const api::BulkRecord& record) {
   has_work_ = true;
   const model::Table* table = ArchiveClient::find(state, record.table, record.uuid);
-  if (!(table != nullptr ? owns(state, *table) : leads_metadata())) return;
+  if (!leads(state, table)) return;
   // Unlike other jobs it is cancelled when the leadership moves, because the next leader goes on from its last step.
   jobs_.keep("bulk_put/" + record.id);
   ArchiveJob job{"bulk_put", record.id, record.table, ArchiveLane::kBulk};
@@ -305,8 +313,9 @@ void BackupPlanner::plan_restore(const cluster::ClusterState& state, const model
   if (api::is_loaded_by_client(table)) return;
   ArchiveJob job{restore.imports() ? "import" : "restore", table.uuid, table.name, ArchiveLane::kLong};
   has_work_ = true;  // its partitions may have no leader yet
-  jobs_.keep(job.kind + "/" + job.subject);
-  if (!owns(state, table)) return;
+  const std::string name = job.kind + "/" + job.subject;
+  jobs_.keep(name);
+  if (!owns(state, &table, name)) return;
   if (!restore.imports()) {
     if (awaits_archive(state, restore)) return;
     job.work = [this, table](ArchiveJobMemory&, uint32_t failures) { return TableRestorer(client_, table, failures).run(); };

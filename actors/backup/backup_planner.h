@@ -1,6 +1,6 @@
 // BackupPlanner: derives the archive's jobs from group 0's records (api/operations/shared/backup_record.h). A table's work
-// belongs to the node that leads its first partition; if that node goes, the next leader begins it again. Deletions belong to the
-// leader of group 0. Part of the backup actor's state.
+// starts on the node that leads its first partition, and stays there under a lease (actors/runtime/job_leases.h). Deletions
+// belong to the leader of group 0. Part of the backup actor's state.
 #pragma once
 
 #include <atomic>
@@ -38,8 +38,10 @@ class BackupPlanner {
   bool leads_metadata() const { return client_.node().leads_metadata(); }
   // The master key has changed, and this node has to seal the archive's keys with it.
   bool has_keys_to_seal() const;
-  // The table's work belongs to this node.
-  bool owns(const cluster::ClusterState& state, const model::Table& table) const;
+  // Whether this node leads the table's first partition, or the metadata group if the table is gone.
+  bool leads(const cluster::ClusterState& state, const model::Table* table) const;
+  // Whether the table's job of that name belongs to this node. Renews its lease.
+  bool owns(const cluster::ClusterState& state, const model::Table* table, const std::string& job);
   // `work`, once the archive is known to be there.
   enum class Access : uint8_t { kRead, kWrite };
   ArchiveJob::Work with_archive(Access access, ArchiveJob::Work work);

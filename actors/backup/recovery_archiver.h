@@ -21,7 +21,7 @@ namespace stator::actors {
 
 class RecoveryArchiver {
  public:
-  // What a node keeps from one visit to the next while it leads the table.
+  // What a node keeps from one visit to the next while it has the job.
   struct Memory {
     bool visited = false;  // a visit has succeeded
     RepeatedFinding unreadable_progress;

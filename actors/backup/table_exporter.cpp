@@ -3,11 +3,13 @@
 
 #include <spdlog/spdlog.h>
 
+#include <functional>
 #include <optional>
 #include <utility>
 
 #include "actors/backup/job_errors.h"
 #include "actors/runtime/clock.h"
+#include "cluster/metadata/state_view.h"
 
 namespace stator::actors {
 namespace {
@@ -24,14 +26,13 @@ archive::Result<void> check_latest_attempt(ArchiveClient& client, const std::str
   return answer->verdict == api::ClaimVerdict::kStale ? taken_over() : archive::Result<void>();
 }
 
-// The archive, whose objects are charged to the node's budget. Nothing more is read where another node leads the table: it has
-// begun again.
+// The archive, whose objects are charged to the node's budget. Nothing more is read once the attempt is superseded.
 class PacedStore final : public archive::ObjectStore {
  public:
-  PacedStore(ArchiveClient& client, model::PartitionId first) : client_(client), first_(first) {}
+  PacedStore(ArchiveClient& client, std::function<bool()> superseded) : client_(client), superseded_(std::move(superseded)) {}
 
   archive::Result<std::string> get(const std::string& name) const override {
-    if (!client_.node().leads(first_)) return taken_over();
+    if (superseded_()) return taken_over();
     auto object = client_.store().get(name);
     if (!client_.pay(os::units_to_read(0, object ? object->size() : 0))) return taken_over();
     return object;
@@ -44,7 +45,7 @@ class PacedStore final : public archive::ObjectStore {
 
  private:
   ArchiveClient& client_;
-  const model::PartitionId first_;
+  const std::function<bool()> superseded_;
 };
 
 }  // namespace
@@ -57,6 +58,14 @@ ArchiveResult<void> end_export(ArchiveClient& client, const std::string& id, uin
   const auto told = client.report(news);
   if (!told.ok()) return ArchiveFailure(told.error());
   return {};
+}
+
+bool TableExporter::is_superseded(uint32_t attempt) const {
+  // A node that is cut off would not learn of the next attempt.
+  if (!client_.node().leads(first_) && !client_.services().can_keep_jobs()) return true;
+  const auto state = client_.node().state();
+  const auto record = api::find_export(cluster::StateView(*state), record_.id);
+  return !record || record->attempt > attempt;
 }
 
 archive::Result<void> TableExporter::read(const archive::ObjectStore& store, archive::ExportFiles& files, model::Stamp time) {
@@ -104,20 +113,20 @@ archive::Result<api::ExportOutcome> TableExporter::write(uint32_t attempt) {
                                {archive::Transfer::Direction::kExport, record_.table, record_.bucket, record_.requester});
   if (!bucket) return storage::Failure(bucket.error());
   archive::ExportFiles files(**bucket, record_, [&] { return check_latest_attempt(client_, record_.id, attempt); });
-  auto outcome = write_files(files, time);
+  auto outcome = write_files(files, time, attempt);
   if (!outcome && (outcome.error().code == storage::ErrorCode::kClosed || outcome.error().code == storage::ErrorCode::kNoSpace))
     files.discard();
   return outcome;
 }
 
-archive::Result<api::ExportOutcome> TableExporter::write_files(archive::ExportFiles& files, model::Stamp time) {
+archive::Result<api::ExportOutcome> TableExporter::write_files(archive::ExportFiles& files, model::Stamp time, uint32_t attempt) {
   if (auto begun = files.begin(); !begun) return storage::Failure(begun.error());
   bucket_failed_ = false;
   {
-    const PacedStore store(client_, first_);
+    const PacedStore store(client_, [this, attempt] { return is_superseded(attempt); });
     if (auto read = this->read(store, files, time); !read) return storage::Failure(read.error());
   }
-  if (!client_.node().leads(first_)) return taken_over();
+  if (is_superseded(attempt)) return taken_over();
   bucket_failed_ = true;
   return files.finish(record_.outcome.bytes, time, model::Stamp{wall_clock_micros()});
 }

@@ -13,8 +13,8 @@ namespace stator::actors {
 
 class TableExporter {
  public:
-  // `first`: the table's first partition, whose leader exports; group 0 where the table is gone. `failures`: of attempts before
-  // this one.
+  // `first`: the table's first partition, whose leader starts the export; group 0 where the table is gone. `failures`: of
+  // attempts before this one.
   TableExporter(ArchiveClient& client, api::ExportRecord record, const api::Timeline& timeline, model::PartitionId first,
                 uint32_t failures)
       : client_(client), record_(std::move(record)), timeline_(timeline), first_(first), failures_(failures) {}
@@ -23,8 +23,10 @@ class TableExporter {
   ArchiveResult<void> run();
 
  private:
+  // Whether another node has begun the export again, or is about to.
+  bool is_superseded(uint32_t attempt) const;
   archive::Result<api::ExportOutcome> write(uint32_t attempt);
-  archive::Result<api::ExportOutcome> write_files(archive::ExportFiles& files, model::Stamp time);
+  archive::Result<api::ExportOutcome> write_files(archive::ExportFiles& files, model::Stamp time, uint32_t attempt);
   archive::Result<void> read(const archive::ObjectStore& store, archive::ExportFiles& files, model::Stamp time);
 
   ArchiveClient& client_;

@@ -90,7 +90,8 @@ net::LinkIdentity ClusterView::identity() const {
   identity.formats_min = cluster::kLogFormatVersionMin;
   identity.formats_max = formats_max;
   identity.active_version = current ? current->active_version : cluster::kLogFormatVersionMin;
-  identity.features = api::wire::kReadsIndexWrites | cluster::kReadsStatements | cluster::kReadsHealthReports;
+  identity.features =
+      api::wire::kReadsIndexWrites | cluster::kReadsStatements | cluster::kReadsHealthReports | cluster::kReadsJobLeases;
   identity.version = options->version;
   return identity;
 }

@@ -24,6 +24,7 @@
 #include "actors/metadata/verdict_board.h"
 #include "actors/partition/held_replicas.h"
 #include "actors/partition/led_partitions.h"
+#include "actors/runtime/job_leases.h"
 #include "actors/runtime/tick_demand.h"
 #include "actors/upkeep/standstill_watch.h"
 #include "cluster/load/split_policy.h"
@@ -85,6 +86,7 @@ class ClusterView {
   VerdictBoard verdicts;   // HealthKeeper
   LoadBoard loads;         // LoadMonitor for this node, and the link's thread for its peers
   ClusterClock clock;      // the link's thread and the metadata actor
+  JobLeases job_leases;    // the backup actor for this node, and the link's thread for its peers
   MetadataGroup metadata;  // group 0's replica
 
   consumers::IdleMembers idle_members{idle_member_peers()};  // the threads of triggers

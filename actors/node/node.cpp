@@ -16,6 +16,7 @@
 #include "actors/node/folder_keeper.h"
 #include "actors/node/health_keeper.h"
 #include "actors/node/job_sampler.h"
+#include "actors/node/lease_exchange.h"
 #include "actors/node/load_monitor.h"
 #include "actors/node/local_context.h"
 #include "actors/node/node_problems.h"
@@ -201,6 +202,9 @@ void Node::start_actors(const NodeOptions& options) {
 
   ArchiveServices archive = archive_services(options, p.storage, p.context, p.metrics);
   archive.clock_runs = [&view = p.view] { return view.clock.runs(); };
+  archive.leases = &p.view.job_leases;
+  archive.can_keep_jobs = [&view = p.view] { return can_keep_jobs(view); };
+  archive.announce_leases = [&view = p.view](const JobLeases::Names& names) { announce_job_leases(view, names); };
   p.backup.start(runtime, archive);
   p.archive = archive;
   const auto in_touch = [&view = p.view] { return view.alone() || view.metadata_leader(); };

@@ -150,6 +150,10 @@ void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::Lin
     if (const auto requests = cluster::decode_late_requests(*body); requests.ok()) parts_.delays.add(*requests);
     return;
   }
+  if (kind == static_cast<uint16_t>(cluster::FrameKind::kJobLeases)) {
+    if (auto jobs = cluster::decode_job_leases(*body); jobs.ok()) view_.job_leases.receive(from.id, std::move(*jobs));
+    return;
+  }
   spdlog::debug("a message of an unknown kind is dropped kind={} node={}", kind, from.id.value);
 }
 

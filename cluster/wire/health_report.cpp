@@ -1,4 +1,4 @@
-// The bodies of frames of the kinds FrameKind::kHealth and FrameKind::kLateRequests.
+// The bodies of frames of the kinds FrameKind::kHealth, kLateRequests and kJobLeases.
 #include "cluster/wire/health_report.h"
 
 #include "cluster/log/body_codec.h"
@@ -48,6 +48,23 @@ model::Result<model::LateRequests, WireError> decode_late_requests(std::string_v
   return decode_body<LateRequests>(body, WireError{}, [](BodyReader& reader) -> model::Result<LateRequests, WireError> {
     const auto in = reader.root<schemas::LateRequests>();
     return LateRequests{.late = in.getLate(), .all = in.getAll()};
+  });
+}
+
+std::string encode_job_leases(const std::set<std::string>& jobs) {
+  capnp::MallocMessageBuilder message;
+  auto names = message.initRoot<schemas::JobLeases>().initNames(static_cast<unsigned>(jobs.size()));
+  unsigned next = 0;
+  for (const std::string& job : jobs) names.set(next++, data_of(job));
+  return flatten(message);
+}
+
+model::Result<std::set<std::string>, WireError> decode_job_leases(std::string_view body) {
+  using Names = std::set<std::string>;
+  return decode_body<Names>(body, WireError{}, [](BodyReader& reader) -> model::Result<Names, WireError> {
+    Names jobs;
+    for (const auto name : reader.root<schemas::JobLeases>().getNames()) jobs.emplace(view_of(name));
+    return jobs;
   });
 }
 

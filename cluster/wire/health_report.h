@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,8 @@ namespace stator::cluster {
 
 // A bit of net::LinkIdentity::features: the node reads these reports, and can be drained. On the wire: never reuse one.
 inline constexpr uint64_t kReadsHealthReports = 64;
+// Another such bit: the node leaves a job to the peer that announces a lease for it.
+inline constexpr uint64_t kReadsJobLeases = 2048;
 
 struct HealthReport {
   Verdict verdict = {};
@@ -33,5 +36,8 @@ model::Result<HealthReport, WireError> decode_health_report(std::string_view bod
 
 std::string encode_late_requests(model::LateRequests requests);
 model::Result<model::LateRequests, WireError> decode_late_requests(std::string_view body);
+
+std::string encode_job_leases(const std::set<std::string>& jobs);
+model::Result<std::set<std::string>, WireError> decode_job_leases(std::string_view body);
 
 }  // namespace stator::cluster

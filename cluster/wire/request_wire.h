@@ -36,6 +36,7 @@ enum class FrameKind : uint16_t {
   kReport = 2,         // one-way: Report
   kHealth = 8,         // one-way: health_report.h
   kLateRequests = 9,   // one-way: health_report.h
+  kJobLeases = 11,     // one-way: health_report.h
   kGraphs = 12,        // request and response: graph_messages.h
   kForward = 16,       // request: Forward; response: Answered
   kBarrier = 17,       // request: nothing; response: an index
