@@ -150,6 +150,12 @@ struct PageProgress {
   uint64_t bytes_evaluated = 0;
 };
 
+// Where a partition's part stands in the page of one Query or Scan. Unlike PageProgress, it ignores a statement's other steps.
+struct PartPosition {
+  uint32_t bytes_before = 0;  // that the earlier parts have evaluated
+  bool has_next = false;      // the range continues in another partition
+};
+
 // Whether no key can be in the range. An empty `to` means no end (model::KeyRange).
 inline bool is_empty(const model::KeyRange& range) { return !range.to.empty() && range.from >= range.to; }
 

@@ -60,19 +60,15 @@ void index_transfer(const std::optional<Record>& record, std::string Record::* l
 }  // namespace
 
 bool is_in_subset(const model::Table& table, TableSubset subset) {
-  const auto is_warmed = [](const auto& owner) { return owner.warm.read_units != 0 || owner.warm.write_units != 0; };
   switch (subset) {
     case TableSubset::kVisible:
       return !table.hidden() && !table.restore;
     case TableSubset::kRestoring:
       return table.restore.has_value();
     case TableSubset::kDeleted:
-      return table.deleted != model::Stamp{};
-    case TableSubset::kProvisioned:
       break;
   }
-  return !table.hidden() && (table.billing_mode == model::BillingMode::kProvisioned || is_warmed(table) ||
-                             std::ranges::any_of(table.global_indexes, is_warmed));
+  return table.deleted != model::Stamp{};
 }
 
 std::vector<DocumentEntry> index_entries(const model::DocumentId& id, const std::string& document) {

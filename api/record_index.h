@@ -15,12 +15,11 @@
 namespace stator::api {
 
 enum class TableSubset : uint8_t {
-  kVisible,      // clients see them
-  kRestoring,    // a restore or an import is filling them
-  kDeleted,      // they are kept for their streams, transactions or last backup
-  kProvisioned,  // they or their indexes have a provisioned or a warm throughput
+  kVisible,    // clients see them
+  kRestoring,  // a restore or an import is filling them
+  kDeleted,    // they are kept for their streams, transactions or last backup
 };
-inline constexpr size_t kTableSubsets = 4;
+inline constexpr size_t kTableSubsets = 3;
 bool is_in_subset(const model::Table& table, TableSubset subset);
 
 // Documents are in order of name unless another order is given. Transfers are exports, imports and bulk puts.

@@ -22,6 +22,8 @@ struct Forward {
       scannedCount @8 :UInt64;  # what the page has used up before it
       bytesEvaluated @9 :UInt64;
       consistent @10 :Bool;
+      bytesBefore @20 :UInt32;  # these two are api::PartPosition; older nodes ignore them
+      hasNext @21 :Bool;
     }
     batch @11 :List(UInt32);    # of a batch operation: these parts of it
   }

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "api/operations/items/write_cost.h"
 #include "cluster/load/partition_limits.h"
 #include "cluster/load/work_cost.h"
 
@@ -30,7 +29,6 @@ cluster::LoadSample sample_of_call(const PartitionCall& call, const api::PageAns
 
 double read_units_of(const api::Answer& response) {
   if (const auto* item = std::get_if<api::ItemAnswer>(&response)) return item->capacity.read_units;
-  if (const auto* page = std::get_if<api::PageAnswer>(&response)) return page->capacity.read_units;
   double units = 0;
   if (const auto* batch = std::get_if<api::BatchAnswer>(&response)) {
     for (const auto& part : batch->parts) {
@@ -52,14 +50,13 @@ void LoadMeter::count_write(const PartitionCall& call) {
 }
 
 void LoadMeter::count_read(const PartitionCall& call, const api::Answer& response, bool limited) {
-  const double units = read_units_of(response);
-  if (limited) count_read_units(api::half_units(units));
   const bool consistent = call.consistent();
   const Kind kind = limited || consistent ? kLeaderRead : kReplicaRead;
   if (const auto* page = std::get_if<api::PageAnswer>(&response)) {
     const uint64_t micros = cluster::read_cost_micros(1, page->scanned_count, page->bytes_evaluated);
     return count(kind, std::max<uint64_t>(page->scanned_count, 1), micros, call, page);
   }
+  const double units = read_units_of(response);
   const auto bytes = static_cast<uint64_t>(units * (consistent ? 4096 : 8192));  // saves measuring the items again
   count(kind, call.keys.size(), cluster::read_cost_micros(call.keys.size(), 0, bytes), call);
 }

@@ -20,7 +20,7 @@ class LoadMeter {
   // `limited`: the table is throttled, so only the leader serves its reads.
   void count_read(const PartitionCall& call, const api::Answer& response, bool limited);
   void count_search(const PartitionCall& call, uint64_t micros);
-  // Only for throttled tables.
+  // Only for the hot slices of throttled tables (cluster/capacity/slice_limits.h).
   void count_read_units(uint64_t half_units) { read_half_units_.fetch_add(half_units, std::memory_order_relaxed); }
   void count_write_units(uint64_t half_units) { write_half_units_.fetch_add(half_units, std::memory_order_relaxed); }
 

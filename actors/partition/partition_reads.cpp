@@ -25,16 +25,12 @@ api::Result<api::ItemAnswer> read_item(const api::Request& request, std::string_
   return std::get<api::ItemAnswer>(std::get<api::Answer>(std::move(evaluation)));
 }
 
-// Takes what the read costs of its table's throughput, where that is limited.
-template <class Answer, class Evaluate>
-api::Result<Answer> within_limits(Throttle& throttle, const std::optional<Throttle::Read>& charged, bool begins,
-                                  Evaluate evaluate) {
-  if (charged && begins) {
-    if (auto refused = throttle.refuse(*charged)) return api::Failure(std::move(*refused));
-  }
-  api::Result<Answer> answer = evaluate();
-  if (charged && answer.ok()) throttle.take(*charged, answer->capacity.read_units);
-  return answer;
+api::Result<api::Answer> read_page_part(const PartitionCall& call, const StoreView& view, const NodeMemory& memory) {
+  const auto& part = std::get<cluster::PagePart>(call.part);
+  const auto& operation = static_cast<const api::PageOperation&>(call.operation());
+  auto page = operation.evaluate(*call.table, view, *call.request, part.range, part.before);
+  if (!page.ok()) return api::Failure(std::move(page.error()));
+  return held_page(memory, call, std::move(*page));
 }
 
 template <class ReadItem>
@@ -70,12 +66,16 @@ api::BatchAnswer read_batch_parts(const PartitionCall& call, const StoreView& vi
 }  // namespace
 
 api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, Throttle& throttle,
-                                        const std::optional<Throttle::Read>& charged, const NodeMemory& memory) {
+                                        const std::optional<Throttle::Read>& charged, LoadMeter& load, const NodeMemory& memory) {
   // Reads that were admitted together may find the memory taken by the first ones.
   if (call.forwarded_bytes != 0 && memory.requests->is_full() && !is_result_required(call)) return no_request_memory();
-  const auto item = [&](const api::Request& request, std::string_view key) {
-    return within_limits<api::ItemAnswer>(throttle, charged, true,
-                                          [&] { return held_item(memory, call, read_item(request, key, *call.table, view)); });
+  const auto item = [&](const api::Request& request, std::string_view key) -> api::Result<api::ItemAnswer> {
+    if (charged) {
+      if (auto refused = throttle.refuse(*charged, key)) return api::Failure(std::move(*refused));
+    }
+    auto response = held_item(memory, call, read_item(request, key, *call.table, view));
+    if (charged && response.ok()) throttle.take(*charged, key, response->capacity.read_units, load);
+    return response;
   };
   switch (call.operation().kind()) {
     case api::OperationKind::kItem: {
@@ -84,15 +84,18 @@ api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreVi
       return api::Answer(std::move(*answer));
     }
     case api::OperationKind::kPage: {
-      const auto& page = std::get<cluster::PagePart>(call.part);
+      if (!charged) return read_page_part(call, view, memory);
+      const auto& part = std::get<cluster::PagePart>(call.part);
+      const auto& request = static_cast<const api::PageRequest&>(*call.request);
+      const std::string_view key = request.condition_on_keys() != nullptr ? part.range.from : std::string_view();
       // A page that was begun goes on: where each part asked, one over several partitions could never be whole.
-      const bool begins = page.before.scanned_count == 0;
-      auto answer = within_limits<api::PageAnswer>(throttle, charged, begins, [&] {
-        return static_cast<const api::PageOperation&>(call.operation())
-            .evaluate(*call.table, view, *call.request, page.range, page.before);
-      });
-      if (!answer.ok()) return api::Failure(std::move(answer.error()));
-      return held_page(memory, call, std::move(*answer));
+      if (part.before.scanned_count == 0) {
+        if (auto refused = throttle.refuse(*charged, key)) return api::Failure(std::move(*refused));
+      }
+      auto page = read_page_part(call, view, memory);
+      if (!page.ok()) return page;
+      throttle.take(*charged, key, api::added_read_units(request, std::get<api::PageAnswer>(*page), part.position), load);
+      return page;
     }
     case api::OperationKind::kBatch:
       return api::Answer(read_batch_parts(call, view, item));

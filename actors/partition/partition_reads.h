@@ -12,7 +12,7 @@ namespace stator::actors {
 
 // A get that fails has consumed nothing, so it can be repeated.
 api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, Throttle& throttle,
-                                        const std::optional<Throttle::Read>& charged, const NodeMemory& memory);
+                                        const std::optional<Throttle::Read>& charged, LoadMeter& load, const NodeMemory& memory);
 
 // What the call holds while it reads. The items of gets and batches are counted as they come.
 StoreView::Keeps kept_by_read(const PartitionCall& call);

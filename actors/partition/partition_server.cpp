@@ -321,17 +321,17 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
   if (step.phase == api::TransactionPhase::kLock && !memory_->has_room_for_locks(call->table->id))
     return done(no_request_memory());
   if (step.reads()) {
-    if (const std::optional<Throttle::Read> charged = throttle_.charged_read(*call)) {
-      if (auto refused = throttle_.refuse(*charged)) return done(api::Failure(std::move(*refused)));
-      done = [this, charged, held = port.held, done = std::move(done)](api::Result<api::Answer> result) mutable {
+    // The second round only compares versions. It costs nothing, and refusing it would waste what the first one took.
+    if (const auto charged = step.phase == api::TransactionPhase::kRead ? throttle_.charged_read(*call) : std::nullopt) {
+      for (const std::string& key : call->keys) {
+        if (auto refused = throttle_.refuse(*charged, key)) return done(api::Failure(std::move(*refused)));
+      }
+      done = [this, charged, call, held = port.held, done = std::move(done)](api::Result<api::Answer> result) mutable {
         const auto* answer = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
-        double units = 0;
         for (size_t i = 0; answer && i < answer->parts.size(); ++i) {
-          const auto* item = std::get_if<api::ItemAnswer>(&answer->parts[i]);
-          units += item ? item->capacity.read_units : 0;
+          if (const auto* item = std::get_if<api::ItemAnswer>(&answer->parts[i]))
+            throttle_.take(*charged, call->keys.at(i), 2 * item->capacity.read_units, held->load);  // as the client is told
         }
-        throttle_.take(*charged, 2 * units);  // as the client is told
-        if (charged->limited) held->load.count_read_units(api::half_units(2 * units));
         done(std::move(result));
       };
     }
@@ -423,7 +423,7 @@ struct PartitionServer::ItemsRead {
     }
     if (searches) return search_partition(*call, view, *held, server.stopping_);
     const std::optional<Throttle::Read> charged = server.throttle_.charged_read(*call);
-    auto response = read_partition(*call, view, server.throttle_, charged, *server.memory_);
+    auto response = read_partition(*call, view, server.throttle_, charged, held->load, *server.memory_);
     if (view.take_miss()) return std::nullopt;
     // Without a snapshot, the rows of the other half may have gone during a long wait.
     if (!is_page() && (needs_disk || call->keys.size() > 1) && !held->holds(*call))

@@ -13,6 +13,10 @@ namespace {
 
 constexpr size_t kTablesPrunedFrom = 64;
 
+std::optional<cluster::KeySlice> slice_of_read(const Throttle::Read& read, std::string_view key) {
+  return key.empty() ? std::nullopt : std::optional(cluster::slice_of_key(read.partition, key));
+}
+
 }  // namespace
 
 // Of one partition: on its replica's actor.
@@ -23,21 +27,25 @@ class Throttle::Writes final : public cluster::WriteLimits {
 
   bool on(const model::Table& table) const override { return throttle_.on(table) || throttle_.meter_.watches(table.id); }
 
-  std::optional<api::Error> refuse(const model::Table& table, const api::Request& request) override {
+  std::optional<api::Error> refuse(const model::Table& table, const api::Request& request, std::string_view key) override {
     if (!throttle_.on(table)) return std::nullopt;
     const uint64_t now = steady_micros();
     std::lock_guard lock(throttle_.mutex_);
-    return throttle_.error_of(throttle_.limiter(table, now).refuse_write(partition_, now), request.region);
+    const cluster::KeySlice slice = cluster::slice_of_key(partition_, key);
+    return throttle_.error_of(throttle_.limiter(table, now).refuse_write(slice, now), request.region);
   }
 
   std::optional<api::Error> take(const model::Table& table, const api::Request& request,
-                                 const api::WriteCost& cost) override {
+                                 const api::WriteCost& cost, std::span<const api::ItemCost> items) override {
     if (throttle_.on(table)) {
       const uint64_t now = steady_micros();
       std::lock_guard lock(throttle_.mutex_);
-      auto refused = throttle_.error_of(throttle_.limiter(table, now).take_write(partition_, cost, now), request.region);
-      if (refused) return refused;
-      held_->load.count_write_units(cost.table);
+      cluster::ThroughputLimiter& limiter = throttle_.limiter(table, now);
+      if (auto refused = throttle_.error_of(limiter.take_write(partition_, cost, items, now), request.region)) return refused;
+      for (const api::ItemCost& item : items) {
+        if (limiter.slices().is_hot(cluster::slice_of_key(partition_, item.key), api::ThrottledAccess::kWrite, now))
+          held_->load.count_write_units(item.half_units);
+      }
     }
     throttle_.meter_.add_write(table.id, cost);
     return std::nullopt;
@@ -77,19 +85,23 @@ std::optional<Throttle::Read> Throttle::charged_read(const PartitionCall& call) 
   return charged_read(base->table, call.table->index_of->number, call);
 }
 
-std::optional<api::Error> Throttle::refuse(const Read& read) {
+std::optional<api::Error> Throttle::refuse(const Read& read, std::string_view key) {
   if (!read.limited) return std::nullopt;
   const uint64_t now = steady_micros();
   std::lock_guard lock(mutex_);
-  return error_of(limiter(*read.table, now).refuse_read(read.index, read.partition, now), read.region);
+  return error_of(limiter(*read.table, now).refuse_read(read.index, slice_of_read(read, key), now), read.region);
 }
 
-void Throttle::take(const Read& read, double capacity_units) {
-  meter_.add_read({read.table->id, read.index}, api::half_units(capacity_units));
+void Throttle::take(const Read& read, std::string_view key, double capacity_units, LoadMeter& load) {
+  const uint64_t half_units = api::half_units(capacity_units);
+  meter_.add_read({read.table->id, read.index}, half_units);
   if (!read.limited) return;
+  const std::optional<cluster::KeySlice> slice = slice_of_read(read, key);
   const uint64_t now = steady_micros();
   std::lock_guard lock(mutex_);
-  limiter(*read.table, now).take_read(read.index, read.partition, api::half_units(capacity_units), now);
+  cluster::ThroughputLimiter& limits = limiter(*read.table, now);
+  limits.take_read(read.index, slice, half_units, now);
+  if (slice && limits.slices().is_hot(*slice, api::ThrottledAccess::kRead, now)) load.count_read_units(half_units);
 }
 
 std::shared_ptr<cluster::WriteLimits> Throttle::writes_of(model::PartitionId partition, std::shared_ptr<HeldRange> held) {

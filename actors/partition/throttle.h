@@ -10,9 +10,11 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string_view>
 #include <unordered_map>
 
 #include "actors/partition/capacity_meter.h"
+#include "actors/partition/load_meter.h"
 #include "actors/partition/partition_call.h"
 #include "actors/partition/partition_port.h"
 #include "api/throttling.h"
@@ -44,10 +46,10 @@ class Throttle {
   };
   // Nothing where the call's table is neither throttled nor counted.
   std::optional<Read> charged_read(const PartitionCall& call) const;
-  // Why it is not done; nothing: admitted.
-  std::optional<api::Error> refuse(const Read& read);
-  // What it cost, once that is known.
-  void take(const Read& read, double capacity_units);
+  // Why it is not done; nothing: admitted. `key` is that of the item or of the start of a Query, and empty for a Scan.
+  std::optional<api::Error> refuse(const Read& read, std::string_view key);
+  // What it cost, once that is known. `load` is the partition's.
+  void take(const Read& read, std::string_view key, double capacity_units, LoadMeter& load);
 
   // For the replica of a partition. Not to be used after this is gone.
   std::shared_ptr<cluster::WriteLimits> writes_of(model::PartitionId partition, std::shared_ptr<HeldRange> held);

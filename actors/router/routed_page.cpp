@@ -70,6 +70,7 @@ void RoutedPage::read_part(const RoutesPtr& routes, RequestBatch* batch) {
   // Only a request's first part waits for the other regions of a strongly consistent table. That covers all its partitions.
   part.consistent = !before_ && !answer_ && operation().consistent(*request_);
   part.before = progress();
+  part.position = {answer_ ? static_cast<uint32_t>(answer_->bytes_evaluated) : 0, reading_ != rest_};
   call->part = std::move(part);
   // A part that is read in vain must not consume a table's throughput.
   const bool reads_ahead = answer_ && ahead_.empty() && partitions.size() > 1 && forward_ && !is_within_collection(rest_) &&

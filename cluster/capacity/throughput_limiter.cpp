@@ -13,8 +13,6 @@ namespace {
 using api::ThrottledAccess;
 using api::ThrottledLimit;
 
-constexpr size_t kPartitionsPrunedFrom = 64;
-
 uint64_t rate_of(uint64_t units, LeadershipShare share) {
   return std::min(units, TokenBucket::kRateMax / TokenBucket::kRateOfUnit) * TokenBucket::kRateOfUnit * share.led /
          share.all;
@@ -24,7 +22,7 @@ uint64_t rate_of(uint64_t units, LeadershipShare share) {
 
 ThroughputLimiter::ThroughputLimiter(const model::Table& table, LeadershipShare share, uint64_t now_micros,
                                      IndexShares index_shares)
-    : table_(table), share_(share), index_shares_(std::move(index_shares)), partitions_pruned_at_(kPartitionsPrunedFrom) {
+    : table_(table), share_(share), index_shares_(std::move(index_shares)) {
   STATOR_ASSERT(!table.index_of, "an index is limited with its table");
   STATOR_ASSERT(share.all > 0 && share.led <= share.all, "a share of the partitions");
   set_rates(now_micros);
@@ -78,18 +76,6 @@ void ThroughputLimiter::set_rates(uint64_t now_micros) {
   std::erase_if(resources_, [&](const auto& resource) { return !numbers.contains(resource.first); });
 }
 
-ThroughputLimiter::Buckets& ThroughputLimiter::partition(model::PartitionId id, uint64_t now_micros) {
-  if (auto it = partitions_.find(id); it != partitions_.end()) return it->second;
-  if (partitions_.size() >= partitions_pruned_at_) {
-    std::erase_if(partitions_, [&](const auto& one) { return one.second.full(now_micros); });
-    partitions_pruned_at_ = std::max(kPartitionsPrunedFrom, 2 * partitions_.size());
-  }
-  Buckets& buckets = partitions_[id];
-  buckets.read.emplace(kPartitionReadUnits * TokenBucket::kRateOfUnit, now_micros);
-  buckets.write.emplace(kPartitionWriteUnits * TokenBucket::kRateOfUnit, now_micros);
-  return buckets;
-}
-
 // --- requests
 // -------------------------------------------------------------------------------------------------------------
 
@@ -110,38 +96,36 @@ ThroughputLimiter::Refusal ThroughputLimiter::refuse(uint16_t index, ThrottledAc
   return cause(index, access, provisioned ? ThrottledLimit::kProvisionedThroughput : ThrottledLimit::kMaxOnDemandThroughput);
 }
 
-ThroughputLimiter::Refusal ThroughputLimiter::refuse_partition(uint16_t index, model::PartitionId id,
-                                                               ThrottledAccess access, uint64_t now_micros) {
-  Buckets& buckets = partition(id, now_micros);
-  auto& bucket = access == ThrottledAccess::kRead ? buckets.read : buckets.write;
-  if (bucket->admits(now_micros)) return std::nullopt;
+ThroughputLimiter::Refusal ThroughputLimiter::refuse_slice(uint16_t index, KeySlice slice, ThrottledAccess access,
+                                                           uint64_t now_micros) {
+  if (slices_.admits(slice, access, now_micros)) return std::nullopt;
   return cause(index, access, ThrottledLimit::kKeyRangeThroughput);
 }
 
-ThroughputLimiter::Refusal ThroughputLimiter::refuse_read(uint16_t index, model::PartitionId partition,
-                                                          uint64_t now_micros) {
+ThroughputLimiter::Refusal ThroughputLimiter::refuse_read(uint16_t index, std::optional<KeySlice> slice, uint64_t now_micros) {
   if (auto refused = refuse(index, ThrottledAccess::kRead, now_micros)) return refused;
-  return refuse_partition(index, partition, ThrottledAccess::kRead, now_micros);
+  return slice ? refuse_slice(index, *slice, ThrottledAccess::kRead, now_micros) : std::nullopt;
 }
 
-void ThroughputLimiter::take_read(uint16_t index, model::PartitionId id, uint64_t half_units, uint64_t now_micros) {
-  partition(id, now_micros).read->take(half_units, now_micros);
+void ThroughputLimiter::take_read(uint16_t index, std::optional<KeySlice> slice, uint64_t half_units, uint64_t now_micros) {
+  if (slice) slices_.take(*slice, ThrottledAccess::kRead, half_units, now_micros);
   const auto resource = resources_.find(index);
   if (resource != resources_.end() && resource->second.buckets.read)
     resource->second.buckets.read->take(half_units, now_micros);
 }
 
-ThroughputLimiter::Refusal ThroughputLimiter::refuse_write(model::PartitionId partition, uint64_t now_micros) {
+ThroughputLimiter::Refusal ThroughputLimiter::refuse_write(KeySlice slice, uint64_t now_micros) {
   if (auto refused = refuse(kTableItself, ThrottledAccess::kWrite, now_micros)) return refused;
-  return refuse_partition(kTableItself, partition, ThrottledAccess::kWrite, now_micros);
+  return refuse_slice(kTableItself, slice, ThrottledAccess::kWrite, now_micros);
 }
 
 ThroughputLimiter::Refusal ThroughputLimiter::take_write(model::PartitionId id, const api::WriteCost& cost,
-                                                         uint64_t now_micros) {
+                                                         std::span<const api::ItemCost> items, uint64_t now_micros) {
   for (const auto& [index, units] : cost.indexes) {
     if (auto refused = refuse(index, ThrottledAccess::kWrite, now_micros)) return refused;
   }
-  partition(id, now_micros).write->take(cost.table, now_micros);
+  for (const api::ItemCost& item : items)
+    slices_.take(slice_of_key(id, item.key), ThrottledAccess::kWrite, item.half_units, now_micros);
   const auto take = [&](uint16_t index, uint64_t units) {
     const auto resource = resources_.find(index);
     if (resource != resources_.end() && resource->second.buckets.write)
@@ -153,8 +137,7 @@ ThroughputLimiter::Refusal ThroughputLimiter::take_write(model::PartitionId id, 
 }
 
 bool ThroughputLimiter::idle(uint64_t now_micros) const {
-  const auto full = [&](const auto& one) { return one.second.full(now_micros); };
-  return std::ranges::all_of(partitions_, full) &&
+  return slices_.is_idle(now_micros) &&
          std::ranges::all_of(resources_, [&](const auto& one) { return one.second.buckets.full(now_micros); });
 }
 

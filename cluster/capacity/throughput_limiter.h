@@ -1,10 +1,10 @@
-// ThroughputLimiter: the token buckets of one table, its global indexes, and the partitions of both that one node leads:
+// ThroughputLimiter: the token buckets of one table, its global indexes, and the slices of both that one node leads:
 //
 //   table, index   ReadCapacityUnits and WriteCapacityUnits where the table is provisioned; on demand, MaxRead- and
 //                  MaxWriteRequestUnits where they are set, else none. The node has the share of the partitions that it leads.
-//   partition      3,000 read and 1,000 write units a second (Developer Guide, "Burst and adaptive capacity"), whole.
+//   slice          3,000 read and 1,000 write units a second (slice_limits.h), whole.
 //
-// A write takes of its partition, of the table and of the indexes that it changes, whose own partitions limit reads alone. An
+// A write takes of its slice, of the table and of the indexes that it changes, whose own slices limit reads alone. An
 // index without throughput refuses the table's writes that would change it. Requests are admitted while no bucket is in debt
 // (token_bucket.h). `now_micros`: of one clock that does not go back. Pure; one thread at a time.
 #pragma once
@@ -12,11 +12,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
-#include <unordered_map>
 
 #include "api/throttling.h"
 #include "api/operations/items/write_cost.h"
+#include "cluster/capacity/slice_limits.h"
 #include "cluster/capacity/token_bucket.h"
 #include "cluster/load/partition_limits.h"
 #include "model/ids.h"
@@ -47,14 +48,16 @@ class ThroughputLimiter {
   void configure(const model::Table& table, uint64_t now_micros);
   void set_share(LeadershipShare share, uint64_t now_micros, IndexShares index_shares = {});
 
-  // `index`: the number of the global index that is read, whose partition it is then; kTableItself.
-  Refusal refuse_read(uint16_t index, model::PartitionId partition, uint64_t now_micros);
-  void take_read(uint16_t index, model::PartitionId partition, uint64_t half_units, uint64_t now_micros);
+  // `index` is the number of the global index that is read, or kTableItself. A Scan has no slice.
+  Refusal refuse_read(uint16_t index, std::optional<KeySlice> slice, uint64_t now_micros);
+  void take_read(uint16_t index, std::optional<KeySlice> slice, uint64_t half_units, uint64_t now_micros);
   // Before the write is evaluated.
-  Refusal refuse_write(model::PartitionId partition, uint64_t now_micros);
-  // Once it is known which indexes it changes. Takes nothing where one of them refuses.
-  Refusal take_write(model::PartitionId partition, const api::WriteCost& cost, uint64_t now_micros);
+  Refusal refuse_write(KeySlice slice, uint64_t now_micros);
+  // Once it is known which indexes it changes. Takes nothing where one of them refuses. `items` divide cost.table among them.
+  Refusal take_write(model::PartitionId partition, const api::WriteCost& cost, std::span<const api::ItemCost> items,
+                     uint64_t now_micros);
 
+  const SliceLimits& slices() const { return slices_; }
   // All buckets are full: a new limiter would do the same.
   bool idle(uint64_t now_micros) const;
 
@@ -79,18 +82,15 @@ class ThroughputLimiter {
   Units units_of(const model::Throughput& throughput, const model::OnDemandLimits& limits) const;
   void set_resource(uint16_t number, const std::string& name, Units units, uint64_t now_micros);
   void set_rates(uint64_t now_micros);
-  Buckets& partition(model::PartitionId id, uint64_t now_micros);
   Refusal refuse(uint16_t index, api::ThrottledAccess access, uint64_t now_micros);
-  Refusal refuse_partition(uint16_t index, model::PartitionId id, api::ThrottledAccess access, uint64_t now_micros);
+  Refusal refuse_slice(uint16_t index, KeySlice slice, api::ThrottledAccess access, uint64_t now_micros);
   api::ThrottlingCause cause(uint16_t index, api::ThrottledAccess access, api::ThrottledLimit limit) const;
 
   model::Table table_;
   LeadershipShare share_;
   IndexShares index_shares_;  // an index that is missing has share_
   std::map<uint16_t, Resource> resources_;  // by number of the index; kTableItself
-  // Those of late. A full one is forgotten when there are many (docs/internals/bounds.md).
-  std::unordered_map<model::PartitionId, Buckets> partitions_;
-  size_t partitions_pruned_at_;
+  SliceLimits slices_;
 };
 
 }  // namespace stator::cluster

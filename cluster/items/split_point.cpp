@@ -45,13 +45,6 @@ double share_of_hashes(const model::KeyRange& range) {
   return std::ldexp(static_cast<double>((range.to.empty() ? ~Hash{0} : hash_of(range.to)) - hash_of(range.from)), -128);
 }
 
-std::optional<std::string> even_split_point(const model::KeyRange& range, uint64_t count) {
-  const auto parts = static_cast<uint64_t>((share_of_hashes(range) * static_cast<double>(count)) + 0.999);  // allows for rounding
-  if (parts < 2) return std::nullopt;
-  const Hash from = hash_of(range.from);
-  return bytes_of(from + ((hash_of(range.to) - from - 1) / parts * (parts / 2)));
-}
-
 std::string key_between(std::string_view low, std::string_view high) {
   const auto common = static_cast<size_t>(std::ranges::mismatch(low, high).in1 - low.begin());
   const unsigned below = common < low.size() ? static_cast<uint8_t>(low[common]) : 0;

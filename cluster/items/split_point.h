@@ -23,9 +23,6 @@ struct SpreadItems {
 std::optional<std::string> split_point(const SpreadItems& items, bool within_collections);
 // For a partition without items: the middle of the hashes. nullopt where there is none.
 std::optional<std::string> middle_of(const model::KeyRange& range);
-// Where to split a range so that, after further splits, no part has more than one `count`-th of all hashes. Returns nothing if the
-// range is narrow enough.
-std::optional<std::string> even_split_point(const model::KeyRange& range, uint64_t count);
 // From 0 to 1.
 double share_of_hashes(const model::KeyRange& range);
 // Bytes about halfway between two keys: above `low`, and not above `high`. REQUIRES: low < high.

@@ -83,11 +83,24 @@ api::Evaluation run_within_entry(const WriteScope& scope, const api::Request& re
 api::Evaluation run_within_throughput(const WriteScope& scope, const api::Request& request, std::string_view key) {
   if (!scope.is_throttled() || !api::properties_of(*request.operation).throttled) [[likely]]
     return run_within_entry(scope, request, key, scope.stamp);
-  if (auto refused = scope.limits->refuse(scope.table, request)) return std::move(*refused);
+  if (auto refused = scope.limits->refuse(scope.table, request, key)) return std::move(*refused);
   api::Evaluation evaluation = run_within_entry(scope, request, key, scope.stamp);
   const api::WriteCost cost = api::write_cost(evaluation, scope.overlay.row(key));
-  if (auto refused = scope.limits->take(scope.table, request, cost)) return std::move(*refused);
+  const api::ItemCost item{key, cost.table};
+  if (auto refused = scope.limits->take(scope.table, request, cost, {&item, 1})) return std::move(*refused);
   return evaluation;
+}
+
+// Charges all actions or none. REQUIRES: none of them was refused.
+std::optional<api::Error> charge_transaction(const WriteScope& scope, const action::TransactionStep& step,
+                                             const api::EvaluatedParts& parts) {
+  std::vector<api::ItemCost> items;
+  for (size_t i = 0; i < parts.answer.parts.size(); ++i) {
+    const std::string& key = step.keys->at(i);
+    if (auto refused = scope.limits->refuse(scope.table, *step.request, key)) return refused;
+    items.push_back({key, api::transaction_action_cost(std::get<api::ItemAnswer>(parts.answer.parts[i]).capacity)});
+  }
+  return scope.limits->take(scope.table, *step.request, api::transaction_cost(parts.answer, parts.changes), items);
 }
 
 void meter_replicated_write(const WriteScope& scope, const api::Evaluation& evaluation) {
@@ -157,8 +170,7 @@ api::Evaluation evaluate_kind(const WriteScope& scope, const action::Transaction
     context.charge = [&](const api::EvaluatedParts& parts) {
       if (scope.space != nullptr) no_space = scope.space->refuse(space_effect_of(scope.table, parts.changes));
       if (no_space || !scope.is_throttled()) return no_space;
-      auto refused = scope.limits->refuse(scope.table, step);
-      return refused ? refused : scope.limits->take(scope.table, step, api::transaction_cost(parts.answer, parts.changes));
+      return charge_transaction(scope, action, parts);
     };
   }
   api::Evaluation evaluation = evaluate_step(context, step);

@@ -24,7 +24,7 @@ struct LoadWindow {
   double seconds = 1;
   uint64_t items = 0;
   WorkRate work = {};
-  // The capacity units that it has consumed, as shares of what one partition may. Zero unless the table is throttled.
+  // The capacity units that its hot slices have consumed, as shares of what one may. Zero unless the table is throttled.
   double read_limit_share = 0;
   double write_limit_share = 0;
 };

@@ -1,5 +1,5 @@
-// Which tables are throttled, and how many capacity units a second one of their partitions may consume (Developer Guide, "Burst
-// and adaptive capacity"). Pure.
+// Which tables are throttled, and how many capacity units a second one of DynamoDB's partitions may consume (Developer Guide,
+// "Burst and adaptive capacity"). Here these limits apply to slices (cluster/capacity/slice_limits.h). Pure.
 #pragma once
 
 #include <cstdint>

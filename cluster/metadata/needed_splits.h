@@ -1,4 +1,4 @@
-// The splits that partitions need wherever they are placed: for the throughput of a throttled table, for an explicit
+// The splits that partitions need wherever they are placed: for the hot slices of a throttled table, for an explicit
 // --split-load, and to use more cores of their leader. Clusters and single processes both follow this. Pure.
 #pragma once
 
@@ -10,7 +10,7 @@
 
 namespace stator::cluster {
 
-// The bound of splits for a table's throughput, whether in advance or when it is used, and for an explicit --split-load.
+// The bound of splits for the hot slices of a throttled table, and for an explicit --split-load.
 inline constexpr uint64_t kThroughputPartitionsMax = 256;
 // The bound of splits that spread load over nodes.
 inline constexpr size_t kLoadPartitionsPerNode = 4;

@@ -37,7 +37,7 @@ struct ReplicaLoad {
   bool provisional = false;  // its requests have just begun, or it has just split, moved or changed its role
   WorkRate work = {};
   uint32_t sustained_items = 0;     // the fewest items that were requested in any of the last ten seconds
-  bool at_partition_limit = false;  // the table is throttled, and this partition has used its capacity units for ten seconds
+  bool at_partition_limit = false;  // the table is throttled, and a slice has used its capacity units for ten seconds
   std::vector<LoadCut> cuts = {};   // empty unless the replica is busy and a split would divide its work
   bool operator==(const ReplicaLoad&) const = default;
 };

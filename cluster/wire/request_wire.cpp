@@ -244,6 +244,8 @@ std::string encode_forward(const Forward& forward) {
     part.setScannedCount(page->before.scanned_count);
     part.setBytesEvaluated(page->before.bytes_evaluated);
     part.setConsistent(page->consistent);
+    part.setBytesBefore(page->position.bytes_before);
+    part.setHasNext(page->position.has_next);
   } else if (const auto* batch = std::get_if<BatchParts>(&forward.part)) {
     auto parts = out.getPart().initBatch(static_cast<uint>(batch->parts.size()));
     for (uint i = 0; i < parts.size(); ++i) parts.set(i, batch->parts[i]);
@@ -274,7 +276,8 @@ model::Result<Forward, WireError> decode_forward(std::string_view body) {
       auto page = part.getPage();
       forward.part = PagePart{{std::string(view_of(page.getFrom())), std::string(view_of(page.getTo()))},
                               {page.getScannedCount(), page.getBytesEvaluated()},
-                              page.getConsistent()};
+                              page.getConsistent(),
+                              {page.getBytesBefore(), page.getHasNext()}};
     } else if (part.isBatch()) {
       BatchParts batch;
       for (uint32_t index : part.getBatch()) batch.parts.push_back(index);

@@ -48,6 +48,7 @@ struct PagePart {
   model::KeyRange range;
   api::PageProgress before;
   bool consistent = false;
+  api::PartPosition position = {};  // an older node sends none, so each of its parts is charged as a whole page
 };
 struct WholeRequest {};
 struct BatchParts {

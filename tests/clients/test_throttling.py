@@ -183,6 +183,30 @@ def test_a_scan_that_was_begun_goes_on_over_the_partitions(limited):
     assert reason_of(response)[0] == "TableReadProvisionedThroughputExceeded"
 
 
+def test_scans_of_empty_partitions_take_what_they_report(own_cluster):
+    cluster = own_cluster(args=["--throttling", "on", "--partitions-per-table", "24"])
+    client = cluster.client()
+    table = make_table(client)
+    cluster.wait_for(
+        lambda status: all(sum(one["leader"] == node for one in partitions(status, table)) >= 4 for node in (1, 2, 3)), "leaders are spread"
+    )
+    # Each node has at least 50 of the 300 units. Half a unit for each partition would use them up within 25 Scans.
+    for _ in range(40):
+        assert client.scan(TableName=table, ReturnConsumedCapacity="TOTAL")["ConsumedCapacity"]["CapacityUnits"] == 0.5
+
+
+def test_a_hot_key_is_throttled_and_the_rest_of_its_partition_is_not(limited):
+    table = make_table(limited, write=256_000)
+    put(limited, table, "hot", 390)
+    # Each check costs twice the units of the stored item, so the burst capacity lasts for 385 of them.
+    check = {"TableName": table, "Key": {"pk": {"S": "hot"}}, "ConditionExpression": "attribute_exists(pk)"}
+    done, response = refused_at_last(limited.transact_write_items, most=3000, TransactItems=[{"ConditionCheck": check}])
+    assert done >= 384
+    assert [reason["Code"] for reason in response["CancellationReasons"]] == ["ProvisionedThroughputExceeded"]
+    for number in range(20):
+        put(limited, table, f"cold{number}", 390)
+
+
 def index(name="by-group", read=1, write=1):
     return {
         "IndexName": name,

@@ -1,4 +1,4 @@
-"""Tables get the partitions that their size, load and throughput need, also within an item collection."""
+"""Tables get the partitions that their size and load need, also within an item collection."""
 
 import concurrent.futures
 import itertools
@@ -18,7 +18,6 @@ STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 BY_STATUS = {"IndexName": "by-status", "KeySchema": [{"AttributeName": "st", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
 LOCAL = BY_STATUS | {"KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": "st", "KeyType": "RANGE"}]}
 COLLECTION = {"KeyConditionExpression": "pk = :p", "ExpressionAttributeValues": {":p": {"S": "sensor"}}}
-THROTTLED = [{"Key": "stator:throttling", "Value": "on"}]
 
 
 def key_of(number):
@@ -123,47 +122,21 @@ def test_queries_count_as_load_and_what_cannot_split_is_named(own_server):
     wait_until(has_reacted, "one table has split, and three are problems", interval=0.02)
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_a_throttled_table_has_the_partitions_for_its_throughput(own_cluster, nodes):
-    cluster = own_cluster(nodes=nodes, args=["--partitions-per-table", "1"])
-    client = cluster.client()
-
-    def units(read, write):
-        return {"ProvisionedThroughput": {"ReadCapacityUnits": read, "WriteCapacityUnits": write}}
-
-    def await_counts(expected):
-        cluster.wait_for(
-            lambda status: {name: len(partitions(status, name)) for name in expected} == expected, f"partitions are {expected}"
-        )
-
-    for name, more in ("free", {}), ("limited", {"Tags": THROTTLED}):
-        client.create_table(
-            TableName=name,
-            KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
-            AttributeDefinitions=[{"AttributeName": attribute, "AttributeType": "S"} for attribute in ("pk", "st")],
-            GlobalSecondaryIndexes=[BY_STATUS | units(6000, 1000)],
-            **units(10, 3000),
-            **more,
-        )
-    tables.create(client, name="warm", Tags=THROTTLED, WarmThroughput={"ReadUnitsPerSecond": 12_000, "WriteUnitsPerSecond": 5000})
-    tables.create(client, name="on-demand", Tags=THROTTLED)
-    await_counts({"limited": 3, "limited/by-status": 2, "warm": 5})
-    client.update_table(
-        TableName="limited", **units(10, 6000), GlobalSecondaryIndexUpdates=[{"Update": {"IndexName": "by-status", **units(12_000, 1000)}}]
-    )
-    await_counts({"limited": 6, "limited/by-status": 4, "warm": 5, "on-demand": 1, "free": 1, "free/by-status": 1})
-
-
-def test_an_on_demand_table_splits_before_its_burst_capacity_ends(own_server):
+def test_a_throttled_table_splits_for_a_hot_collection_but_not_for_its_settings(own_server):
     server = own_server(args=["--throttling", "on", "--cores", "1"])
     client = server.client()
-    table = tables.create(client)
-    tables.put_many(client, table, ({"pk": {"S": str(number)}, "text": {"S": "x" * 300_000}} for number in range(12)))
+    warm = tables.create(client, WarmThroughput={"ReadUnitsPerSecond": 12_000, "WriteUnitsPerSecond": 256_000})
+    mistyped = tables.create(client)
+    units = {"ReadCapacityUnits": 5, "WriteCapacityUnits": 256_000}
+    client.update_table(TableName=mistyped, BillingMode="PROVISIONED", ProvisionedThroughput=units)
+    table = tables.create(client, sort_key=True)
+    tables.put_many(client, table, (key_of(number) | {"text": {"S": "x" * 300_000}} for number in range(12)))
     draw = random.Random(1)
 
     def has_split():
         with pytest.raises(ClientError, match="ConditionalCheckFailed"):  # it costs the 293 units of the stored item
-            client.put_item(TableName=table, Item={"pk": {"S": str(draw.randrange(12))}}, ConditionExpression="attribute_not_exists(pk)")
+            client.put_item(TableName=table, Item=key_of(draw.randrange(12)), ConditionExpression="attribute_not_exists(pk)")
         return partition_counts(server)[table] > 1
 
     wait_until(has_split, "the table has split", interval=0.05)
+    assert [partition_counts(server)[name] for name in (warm, mistyped)] == [1, 1]

@@ -236,6 +236,15 @@ bool is_page_full(const PageRequest& request, const PageProgress& read) {
   return reaches_page_limit(request, page_filter_cost(request), read);
 }
 
+double added_read_units(const PageRequest& request, const PageAnswer& part, PartPosition position) {
+  const uint64_t before = position.bytes_before;
+  // Only the last part knows that the whole page is empty, so it pays the minimum.
+  if (part.scanned_count == 0 && (before != 0 || (position.has_next && !part.stopped))) return 0;
+  if (before == 0 || request.condition_on_keys() == nullptr) return part.capacity.read_units;
+  // A Query rounds up once, however its item collection is split.
+  return read_units(before + part.bytes_evaluated, request.consistent) - read_units(before, request.consistent);
+}
+
 Result<void> read_select(const json::Value& body, PageRequest& request) {
   const auto select = read_text(body, "Select");
   const bool lists = json::member(body, "AttributesToGet").has_value();

@@ -55,6 +55,9 @@ class PageReader : public PageOperation {
 // Whether a page ends once it has read so much.
 bool is_page_full(const PageRequest& request, const PageProgress& read);
 
+// What a partition's part adds to the capacity that its page reports.
+double added_read_units(const PageRequest& request, const PageAnswer& part, PartPosition position);
+
 // Select against ProjectionExpression, AttributesToGet and IndexName.
 Result<void> read_select(const json::Value& body, PageRequest& request);
 // IndexName, ConsistentRead, Limit, ReturnConsumedCapacity.

@@ -46,20 +46,22 @@ WriteCost write_cost(const Evaluation& evaluation, const StoredItemPtr& old) {
   return cost;
 }
 
+uint64_t transaction_action_cost(const Capacity& capacity) {
+  double units = 2 * capacity.write_units;
+  for (const IndexUnits& index : capacity.indexes) units -= index.local ? index.units : 2 * index.units;
+  return half_units(units);
+}
+
 WriteCost transaction_cost(const BatchAnswer& answer, const std::vector<ItemChange>& changes) {
-  ItemAnswer sum;
-  for (const auto& part : answer.parts) {
-    if (const auto* item = std::get_if<ItemAnswer>(&part)) add_capacity(sum.capacity, item->capacity);
-  }
-  double of_indexes = 0;
-  for (const IndexUnits& index : sum.capacity.indexes) of_indexes += index.units;
   WriteCost cost;
+  for (const auto& part : answer.parts) {
+    if (const auto* item = std::get_if<ItemAnswer>(&part)) cost.table += transaction_action_cost(item->capacity);
+  }
   for (const ItemChange& change : changes) {
     for (const IndexChange& index : change.indexes) {
       if (!index.local && !index.vector) cost.indexes.emplace_back(index.number, half_units(index_write_units(index)));
     }
   }
-  cost.table = half_units(2 * (sum.capacity.write_units - of_indexes));
   return cost;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -19,10 +20,18 @@ struct WriteCost {
   std::vector<std::pair<uint16_t, uint64_t>> indexes;  // global ones that it changes, by number
 };
 
+// The part of WriteCost::table that falls on one item.
+struct ItemCost {
+  std::string_view key;
+  uint64_t half_units = 0;
+};
+
 // `old`: what was there before; null: nothing. A condition that failed costs as much as the item that it looked at, one unit
 // at least (Developer Guide, "Capacity unit consumption for writes"); other errors cost nothing.
 WriteCost write_cost(const Evaluation& evaluation, const StoredItemPtr& old);
-// Of a transaction's actions on one partition, done together: on the table they count twice.
+// What one action of a transaction adds to WriteCost::table: its item counts twice, and its entries in local indexes once.
+uint64_t transaction_action_cost(const Capacity& capacity);
+// Of a transaction's actions on one partition, done together.
 WriteCost transaction_cost(const BatchAnswer& answer, const std::vector<ItemChange>& changes);
 
 }  // namespace stator::api

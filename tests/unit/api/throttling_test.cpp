@@ -5,6 +5,8 @@
 #include <set>
 
 #include "api/registry/registry.h"
+#include "api/operations/items/query.h"
+#include "api/operations/items/scan.h"
 #include "api/operations/items/write_cost.h"
 #include "tests/unit/api/indexed_table.h"
 
@@ -124,6 +126,35 @@ TEST_F(WriteCosts, AFailedConditionCostsWhatItLookedAtAndOtherErrorsNothing) {
                                              R"("UpdateExpression":"SET v = v + :one",)"
                                              R"("ExpressionAttributeValues":{":one":{"N":"1"}}})");
   EXPECT_EQ(wrong.table, 0u) << "v is a text";
+}
+
+TEST(TransactionCost, CountsAnItemTwiceAndItsLocalIndexesOnce) {
+  ItemAnswer action;
+  action.capacity = {.write_units = 3 + 5 + 7, .indexes = {{"local", true, 5}, {"global", false, 7}}};
+  BatchAnswer actions;
+  actions.parts = {action, action};
+  EXPECT_EQ(transaction_cost(actions, {}).table, 2 * half_units(3 + 3 + 5));
+}
+
+TEST(PageCost, ThePartsAddUpToWhatThePageReports) {
+  constexpr std::array<uint32_t, 4> kSizes{0, 100, 4096, 5000};
+  for (size_t combination = 0; combination < 64; ++combination) {
+    PageAnswer page;
+    double scan_units = 0;
+    double query_units = 0;
+    for (size_t i = 0; i < 3; ++i) {
+      PageAnswer part;
+      part.bytes_evaluated = kSizes.at((combination >> (2 * i)) % 4);
+      part.scanned_count = part.bytes_evaluated == 0 ? 0 : 1;
+      part.capacity.read_units = read_units(part.bytes_evaluated, false);
+      const PartPosition position{static_cast<uint32_t>(page.bytes_evaluated), i < 2};
+      scan_units += added_read_units(ScanRequest(), part, position);
+      query_units += added_read_units(QueryRequest(), part, position);
+      kScan.merge(page, std::move(part));
+    }
+    EXPECT_EQ(scan_units, page.capacity.read_units) << combination;
+    EXPECT_EQ(query_units, read_units(page.bytes_evaluated, false)) << combination;
+  }
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Goal: the table, its indexes and the partitions of both each limit what they should, each with its own reason; what one
+// Goal: the table, its indexes and the slices of both each limit what they should, each with its own reason; what one
 // takes leaves the others alone; a node has the share of the table that it leads.
 #include "cluster/capacity/throughput_limiter.h"
 
@@ -9,8 +9,8 @@
 namespace stator::cluster {
 namespace {
 
-constexpr model::PartitionId kFirst{1};
-constexpr model::PartitionId kSecond_{2};
+constexpr KeySlice kFirst{model::PartitionId(1), 1};
+constexpr KeySlice kSecond_{model::PartitionId(1), 2};
 constexpr uint16_t kIndex = 3;
 constexpr uint64_t kUnit = 2;  // in halves
 
@@ -40,10 +40,16 @@ api::WriteCost cost(uint64_t table_units, uint64_t index_units = 0) {
   return cost;
 }
 
+ThroughputLimiter::Refusal take_write(ThroughputLimiter& limiter, KeySlice slice, const api::WriteCost& cost, uint64_t now) {
+  const std::string key{static_cast<char>(slice.hash_prefix >> 8U), static_cast<char>(slice.hash_prefix)};
+  const api::ItemCost item{key, cost.table};
+  return limiter.take_write(slice.partition, cost, {&item, 1}, now);
+}
+
 // Writes of one unit until one is refused.
-uint64_t writes(ThroughputLimiter& limiter, uint64_t now, model::PartitionId partition = kFirst) {
+uint64_t writes(ThroughputLimiter& limiter, uint64_t now, KeySlice slice = kFirst) {
   uint64_t done = 0;
-  while (!limiter.refuse_write(partition, now) && !limiter.take_write(partition, cost(1), now)) ++done;
+  while (!limiter.refuse_write(slice, now) && !take_write(limiter, slice, cost(1), now)) ++done;
   return done;
 }
 
@@ -73,7 +79,7 @@ TEST(ThroughputLimiter, OnDemandOnlyWhatIsSetLimitsATable) {
   EXPECT_EQ(reason(limited.refuse_read(0, kFirst, kNow)), "admitted");
 }
 
-TEST(ThroughputLimiter, AHotPartitionIsRefusedAndTheOthersGoOn) {
+TEST(ThroughputLimiter, AHotSliceIsRefusedAndTheOthersGoOn) {
   ThroughputLimiter limiter(provisioned(100'000, 100'000), {}, kNow);
   limiter.take_read(0, kFirst, (kPartitionReadUnits * kBurstSeconds + 1) * kUnit, kNow);
   EXPECT_EQ(reason(limiter.refuse_read(0, kFirst, kNow)), "TableReadKeyRangeThroughputExceeded");
@@ -83,22 +89,58 @@ TEST(ThroughputLimiter, AHotPartitionIsRefusedAndTheOthersGoOn) {
   EXPECT_EQ(writes(limiter, kNow, kSecond_), kPartitionWriteUnits * kBurstSeconds);
 }
 
+TEST(ThroughputLimiter, OnePartitionSustainsTheWholeThroughputWithFewBuckets) {
+  ThroughputLimiter limiter(provisioned(40'000, 40'000), {}, kNow);
+  KeySlice slice = kFirst;
+  for (uint64_t now = kNow; now < kNow + (2 * kBurstSeconds * kSecond); now += kSecond / 100) {
+    ++slice.hash_prefix;
+    ASSERT_FALSE(limiter.refuse_write(slice, now));
+    ASSERT_FALSE(take_write(limiter, slice, cost(400), now));
+    ASSERT_FALSE(limiter.slices().is_hot(slice, api::ThrottledAccess::kWrite, now));
+    ASSERT_FALSE(limiter.refuse_read(0, std::nullopt, now));
+    limiter.take_read(0, std::nullopt, 400 * kUnit, now);
+    ASSERT_LE(limiter.slices().bucket_count(), 100U);
+  }
+}
+
+TEST(ThroughputLimiter, EachItemOfATransactionIsChargedToItsOwnSlice) {
+  ThroughputLimiter limiter(test_table(), {}, kNow);
+  const uint64_t burst = kPartitionWriteUnits * kBurstSeconds;
+  const std::vector<api::ItemCost> items{{"cold", kUnit}, {"hot", burst * kUnit}};
+  ASSERT_FALSE(limiter.take_write(kFirst.partition, cost(burst + 1), items, kNow));
+  EXPECT_FALSE(limiter.refuse_write(slice_of_key(kFirst.partition, "cold"), kNow));
+  EXPECT_TRUE(limiter.refuse_write(slice_of_key(kFirst.partition, "hot, with another sort key"), kNow));
+  EXPECT_FALSE(limiter.refuse_write(slice_of_key(model::PartitionId(2), "hot"), kNow)) << "a part that was split off";
+}
+
+TEST(SliceLimits, ASliceStaysHotWhileOthersComeAndGo) {
+  constexpr auto kWrite = api::ThrottledAccess::kWrite;
+  SliceLimits slices;
+  slices.take(kFirst, kWrite, 10 * kPartitionWriteUnits * kUnit, kNow);
+  for (uint16_t other = 2; other < 1000; ++other) slices.take({kFirst.partition, other}, kWrite, kUnit, kNow + (1000 * other));
+  EXPECT_TRUE(slices.is_hot(kFirst, kWrite, kNow + kSecond));
+  EXPECT_FALSE(slices.is_hot(kFirst, api::ThrottledAccess::kRead, kNow + kSecond));
+  EXPECT_FALSE(slices.is_hot(kFirst, kWrite, kNow + (9 * kSecond)));
+  EXPECT_FALSE(slices.is_idle(kNow + (9 * kSecond)));
+  EXPECT_TRUE(slices.is_idle(kNow + (10 * kSecond)));
+}
+
 TEST(ThroughputLimiter, AnIndexWithoutThroughputRefusesTheWritesThatChangeIt) {
   ThroughputLimiter limiter(with_index(provisioned(10, 1'000), 1, 1), {}, kNow);
-  EXPECT_FALSE(limiter.take_write(kFirst, cost(1, kBurstSeconds + 5), kNow));
-  const auto refused = limiter.take_write(kFirst, cost(1, 1), kNow);
+  EXPECT_FALSE(take_write(limiter, kFirst, cost(1, kBurstSeconds + 5), kNow));
+  const auto refused = take_write(limiter, kFirst, cost(1, 1), kNow);
   EXPECT_EQ(reason(refused), "IndexWriteProvisionedThroughputExceeded");
   EXPECT_EQ(refused->index, "idx");
   EXPECT_EQ(refused->table, "Tab");
-  EXPECT_FALSE(limiter.take_write(kFirst, cost(1), kNow)) << "that does not change it";
-  EXPECT_TRUE(limiter.take_write(kFirst, cost(1, 1), kNow + 5 * kSecond));
-  EXPECT_FALSE(limiter.take_write(kFirst, cost(1, 1), kNow + 5 * kSecond + 1)) << "the debt is paid";
+  EXPECT_FALSE(take_write(limiter, kFirst, cost(1), kNow)) << "that does not change it";
+  EXPECT_TRUE(take_write(limiter, kFirst, cost(1, 1), kNow + 5 * kSecond));
+  EXPECT_FALSE(take_write(limiter, kFirst, cost(1, 1), kNow + 5 * kSecond + 1)) << "the debt is paid";
 }
 
 TEST(ThroughputLimiter, AWriteThatAnIndexRefusesTakesNothing) {
   ThroughputLimiter limiter(with_index(provisioned(1, 1), 1, 1), {}, kNow);
-  ASSERT_FALSE(limiter.take_write(kFirst, cost(0, kBurstSeconds), kNow));
-  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(limiter.take_write(kFirst, cost(1, 1), kNow));
+  ASSERT_FALSE(take_write(limiter, kFirst, cost(0, kBurstSeconds), kNow));
+  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(take_write(limiter, kFirst, cost(1, 1), kNow));
   EXPECT_EQ(writes(limiter, kNow), kBurstSeconds);
 }
 
@@ -123,8 +165,8 @@ TEST(ThroughputLimiter, ANewerTableCountsAndAnOlderOneDoesNot) {
   limiter.configure(more, kNow);
   EXPECT_EQ(writes(limiter, kNow), 0u) << "what was used stays used";
   EXPECT_EQ(writes(limiter, kNow + kSecond), 50u);
-  EXPECT_FALSE(limiter.take_write(kFirst, cost(0, 1'000'000), kNow)) << "the index is gone";
-  EXPECT_FALSE(limiter.take_write(kFirst, cost(0, 1'000'000), kNow));
+  EXPECT_FALSE(take_write(limiter, kFirst, cost(0, 1'000'000), kNow)) << "the index is gone";
+  EXPECT_FALSE(take_write(limiter, kFirst, cost(0, 1'000'000), kNow));
   limiter.configure(table, kNow + kSecond);
   EXPECT_EQ(writes(limiter, kNow + 2 * kSecond), 50u);
 }
@@ -155,7 +197,7 @@ TEST(ThroughputLimiter, ANodeHasTheShareThatItLeads) {
 TEST(ThroughputLimiter, IsIdleOnceEverythingIsFull) {
   ThroughputLimiter limiter(with_index(provisioned(5, 5), 5, 5), {}, kNow);
   EXPECT_TRUE(limiter.idle(kNow));
-  ASSERT_FALSE(limiter.take_write(kFirst, cost(10, 10), kNow));
+  ASSERT_FALSE(take_write(limiter, kFirst, cost(10, 10), kNow));
   EXPECT_FALSE(limiter.idle(kNow + kSecond));
   EXPECT_TRUE(limiter.idle(kNow + 2 * kSecond));
 }

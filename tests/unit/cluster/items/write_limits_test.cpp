@@ -16,12 +16,13 @@ class Limits final : public WriteLimits {
  public:
   explicit Limits(const model::Table& table) : limiter(table, {}, kNow) {}
   bool on(const model::Table&) const override { return enabled; }
-  std::optional<api::Error> refuse(const model::Table&, const api::Request& request) override {
-    return error(limiter.refuse_write(model::PartitionId(1), now), request);
+  std::optional<api::Error> refuse(const model::Table&, const api::Request& request, std::string_view key) override {
+    return error(limiter.refuse_write(slice_of_key(model::PartitionId(1), key), now), request);
   }
-  std::optional<api::Error> take(const model::Table&, const api::Request& request, const api::WriteCost& cost) override {
+  std::optional<api::Error> take(const model::Table&, const api::Request& request, const api::WriteCost& cost,
+                                 std::span<const api::ItemCost> items) override {
     taken.push_back(cost.table);
-    return error(limiter.take_write(model::PartitionId(1), cost, now), request);
+    return error(limiter.take_write(model::PartitionId(1), cost, items, now), request);
   }
   std::optional<api::Error> error(const ThroughputLimiter::Refusal& refused, const api::Request& request) {
     if (!refused) return std::nullopt;
@@ -59,7 +60,7 @@ class WriteLimitsTest : public ::testing::Test {
     carrier.settle();
     return carrier.answer(token);
   }
-  void use_up() { ASSERT_FALSE(limits->limiter.take_write(model::PartitionId(1), {2 * kBurstSeconds, {}}, limits->now)); }
+  void use_up() { ASSERT_FALSE(limits->limiter.take_write(model::PartitionId(1), {2 * kBurstSeconds, {}}, {}, limits->now)); }
 
   std::shared_ptr<Limits> limits = std::make_shared<Limits>(small_table());
   Carrier carrier;
@@ -87,7 +88,7 @@ TEST_F(WriteLimitsTest, EachIsChargedWhatItCosts) {
 
 // In one turn, as the parts of a BatchWriteItem come.
 TEST_F(WriteLimitsTest, OfManyAtOnceThoseAreDoneThatThereIsThroughputFor) {
-  ASSERT_FALSE(limits->limiter.take_write(model::PartitionId(1), {2 * (kBurstSeconds - 10), {}}, limits->now));
+  ASSERT_FALSE(limits->limiter.take_write(model::PartitionId(1), {2 * (kBurstSeconds - 10), {}}, {}, limits->now));
   std::vector<Token> tokens;
   for (int i = 0; i < 25; ++i) tokens.push_back(carrier.submit(item_command(0, "PutItem", put(std::to_string(i), "v"))));
   carrier.settle();

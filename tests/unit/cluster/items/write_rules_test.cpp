@@ -125,8 +125,9 @@ std::string word_of(const RowWrite& row) {
 
 struct NoThroughput final : WriteLimits {
   bool on(const model::Table&) const override { return true; }
-  std::optional<api::Error> refuse(const model::Table&, const api::Request&) override { return std::nullopt; }
-  std::optional<api::Error> take(const model::Table&, const api::Request&, const api::WriteCost&) override {
+  std::optional<api::Error> refuse(const model::Table&, const api::Request&, std::string_view) override { return std::nullopt; }
+  std::optional<api::Error> take(const model::Table&, const api::Request&, const api::WriteCost&,
+                                 std::span<const api::ItemCost>) override {
     return api::throughput_exceeded("used up").error;
   }
   void meter(const model::Table&, const api::WriteCost&) override { metered = true; }

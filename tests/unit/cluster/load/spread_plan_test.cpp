@@ -7,7 +7,6 @@
 #include <cstdlib>
 #include <set>
 
-#include "cluster/items/split_point.h"
 #include "cluster/metadata/needed_splits.h"
 #include "tests/unit/cluster/load/loaded_cluster.h"
 
@@ -122,11 +121,14 @@ TEST(NeededSplits, EveryCauseHasABoundThatLargePartitionsMayExceed) {
   LoadedCluster cluster("abc", 1);
   cluster.sight.split_policy = {.items_per_second = 100, .automatic = true, .throttling = true};
   const auto grow_to = [&cluster](uint64_t partitions) {
-    cluster.table.billing_mode = model::BillingMode::kProvisioned;
-    cluster.table.throughput.write_units = 1000 * partitions;
-    cluster.state.tables.put(cluster.table);
-    cluster.settle();
-    ASSERT_EQ(cluster.table_partitions(), partitions);
+    while (cluster.table_partitions() < partitions) {
+      Partition left = *cluster.state.partitions_of(cluster.table.id).back();
+      Partition right = left;
+      right.id = model::PartitionId(cluster.state.allocated.partition++);
+      left.range.to = right.range.from = std::string(model::kHashSize, static_cast<char>(cluster.table_partitions()));
+      cluster.state.partitions.put(left);
+      cluster.state.partitions.put(right);
+    }
   };
   const auto splits_by_cause = [&cluster] {
     return std::vector{count_splits_for(cluster, {.partition = {}, .work = {.writes = 1}}),
@@ -144,23 +146,19 @@ TEST(NeededSplits, EveryCauseHasABoundThatLargePartitionsMayExceed) {
   EXPECT_EQ(splits_by_cause(), (std::vector<size_t>{1, 1, 1}));
 }
 
-TEST(NeededSplits, AThrottledTableGetsEvenPartitionsForItsThroughput) {
+TEST(NeededSplits, AThroughputSettingSplitsNothingUntilASliceIsHot) {
   LoadedCluster cluster("abc", 1);
-  cluster.offered = 0;
-  const auto partitions_for = [&cluster](uint64_t read_units, uint64_t write_units) {
-    cluster.table.billing_mode = model::BillingMode::kProvisioned;
-    cluster.table.throughput.read_units = read_units;
-    cluster.table.throughput.write_units = write_units;
-    cluster.state.tables.put(cluster.table);
-    cluster.settle();
-    return cluster.table_partitions();
-  };
-  EXPECT_EQ(partitions_for(1'000'000, 1'000'000), 1U);
   cluster.sight.split_policy.throttling = true;
-  EXPECT_EQ(partitions_for(3000, 1000), 1U);
-  EXPECT_EQ(partitions_for(14'000, 1), 5U);
-  EXPECT_EQ(partitions_for(1, 40'000), 40U);
-  for (const auto& [id, partition] : cluster.state.partitions) EXPECT_NEAR(share_of_hashes(partition.range), 1.0 / 40, 1e-9);
+  const auto provision = [&cluster](uint64_t write_units) {
+    cluster.table.billing_mode = model::BillingMode::kProvisioned;
+    cluster.table.throughput.write_units = cluster.table.warm.write_units = write_units;
+    cluster.state.tables.put(cluster.table);
+  };
+  provision(256'000);
+  EXPECT_EQ(count_splits_for(cluster, {.partition = {}}), 0U);
+  EXPECT_EQ(count_splits_for(cluster, {.partition = {}, .at_partition_limit = true}), 1U);
+  provision(1000);
+  EXPECT_EQ(count_splits_for(cluster, {.partition = {}, .at_partition_limit = true}), 0U) << "the table may not use more";
 }
 
 }  // namespace
