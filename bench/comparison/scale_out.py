@@ -77,7 +77,11 @@ class LimitedCluster:
             f"{(shared.processor_seconds(pid) - used) / seconds / self._chosen.quota:.0%}" for pid, used in zip(pids, before, strict=True)
         ]
         say(f"  {len(ports)} nodes, {self.partitions()} partitions, {TITLES[kind]}: {rate:,.0f} a second; quotas used: {' '.join(busy)}")
+        say(f"    leaders/replicas: {self.placement()}")
         return rate
+
+    def placement(self) -> str:
+        return " ".join(f"{node['leaders']}/{node['replicas']}" for node in self._cluster.status()["nodes"])
 
     def _sdk_failures(self, kind: str, stop: threading.Event) -> int:
         """Counts the calls that fail after three attempts, the default of most SDKs."""
@@ -117,6 +121,8 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> Raw:
             failures = cluster.warm_up(kinds[0], size)
             rates = {kind: [cluster.rate(kind, chosen.seconds) for _ in range(chosen.rounds)] for kind in kinds}
             sizes.append({"nodes": size, "partitions": cluster.partitions(), "sdk_failures": failures, "rates": rates})
+            ratio = statistics.median(rates[kinds[0]]) / statistics.median(sizes[0]["rates"][kinds[0]])
+            say(f"{TITLES[kinds[0]]} on {size} nodes: {ratio:.2f} times the rate of {chosen.nodes[0]}")
     return {"rounds": chosen.rounds, "seconds": chosen.seconds, "quota": chosen.quota, "warm_up": chosen.warm_up, "sizes": sizes}
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import itertools
 import re
 import selectors
 import socket
@@ -15,6 +16,7 @@ from comparison.process import Failed
 
 SAMPLE_INTERVAL_S = 0.02
 RECEIVE_BYTES = 65536
+SERVER_ERRORS_MAX = 1000  # on one connection
 CONTENT_LENGTH = re.compile(rb"\r\ncontent-length: *(\d+)", re.IGNORECASE)
 
 
@@ -33,8 +35,9 @@ def head_of(operation: str) -> str:
 class Connection:
     """Has one request under way at a time."""
 
-    def __init__(self, link: socket.socket) -> None:
+    def __init__(self, link: socket.socket, retries_server_errors: bool = False) -> None:
         self._link = link
+        self._retries_left = SERVER_ERRORS_MAX if retries_server_errors else 0
         self._request = self._response = b""
         self._step: Iterator[Request] = iter(())
 
@@ -56,7 +59,9 @@ class Connection:
             if request := next(self._step, None):
                 self._send(*request)
             return request is None
-        if b"TransactionConflict" not in body:
+        if head.startswith(b"HTTP/1.1 5") and self._retries_left:
+            self._retries_left -= 1
+        elif b"TransactionConflict" not in body:
             raise Failed(f"a request was refused: {body[:300].decode(errors='replace')}")
         self._link.sendall(self._request)
         return False
@@ -66,15 +71,18 @@ class Connection:
         self._link.sendall(self._request)
 
 
-def run(target: load.Target, steps: Iterator[Iterator[Request]], connections: int, seconds: float) -> list[Progress]:
+def run(
+    target: load.Target, steps: Iterator[Iterator[Request]], connections: int, seconds: float, retries_server_errors: bool = False
+) -> list[Progress]:
     """Begins steps for so long, and then waits for those that are under way."""
     with contextlib.ExitStack() as stack:
         selector = stack.enter_context(selectors.DefaultSelector())
-        links = [stack.enter_context(socket.create_connection(("127.0.0.1", target.port))) for _ in range(connections)]
+        ports = itertools.cycle((target.port, *target.more_ports))
+        links = [stack.enter_context(socket.create_connection(("127.0.0.1", next(ports)))) for _ in range(connections)]
         begun, ended = time.monotonic(), 0
         samples = [Progress(0, 0, target.processor_seconds())]
         for link in links:
-            selector.register(link, selectors.EVENT_READ, Connection(link)).data.begin(next(steps))
+            selector.register(link, selectors.EVENT_READ, Connection(link, retries_server_errors)).data.begin(next(steps))
         while selector.get_map():
             if not (ready := selector.select(load.ANSWER_TIMEOUT_S)):
                 raise Failed(f"no response within {load.ANSWER_TIMEOUT_S:.0f} s")
