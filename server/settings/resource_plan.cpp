@@ -16,6 +16,12 @@ constexpr uint64_t kPlanMib = uint64_t{1} << 20U;
 
 // On so few cores, handing a request from thread to thread costs more than it gains.
 constexpr unsigned kInPlaceCoresMax = 2;
+// Threads beyond these would mostly wait for the locks that they share.
+constexpr uint64_t kPoolThreadsMax = 64;
+// The allocator keeps memory for each thread, so large pools need a machine whose memory matches its cores.
+constexpr uint64_t kMemoryPerPoolThread = 32 * kPlanMib;
+// Readers leave so many cores to Raft and the gateway, or half of them on a small machine.
+constexpr unsigned kCoresBesideReaders = 4;
 // Descriptors that clients do not get, since a store that cannot open a file writes no more: kOpenTablesMin, the log, connections
 // of other processes and to them (LinkLimits), and the admin port's.
 constexpr uint64_t kReservedDescriptors = 2'048;
@@ -29,12 +35,12 @@ void plan_threads(const PlanInput& input, ResourcePlan& plan) {
   const unsigned cores = input.resources.cores;
   plan.search_threads = std::max(cores, 1U);
   if (cores > kInPlaceCoresMax) {
-    // A put costs the HTTP threads about as much as the replicas and the storage together. More threads than
-    // these limits would wait for the one committer, and each takes 80 KB of an idle server.
+    // A put costs the HTTP threads about as much as the replicas and the storage together.
     const unsigned half = (cores + 1) / 2;
-    plan.http_threads = std::min(half, 16U);
-    plan.actor_threads = std::min(half, 16U);
-    plan.reader_threads = std::min(half, 8U);
+    const auto affordable = static_cast<unsigned>(std::min(input.resources.memory_bytes / kMemoryPerPoolThread, kPoolThreadsMax));
+    plan.http_threads = std::min(half, std::max(affordable, 16U));
+    plan.actor_threads = plan.http_threads;
+    plan.reader_threads = std::min(cores - std::min(cores / 2, kCoresBesideReaders), std::max(affordable, 8U));
     plan.item_writers = std::min(cores / 2, 8U);
     plan.table_partitions = std::min(cores, 32U);
   }

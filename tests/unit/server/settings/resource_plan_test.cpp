@@ -28,13 +28,15 @@ TEST(ResourcePlan, FewCoresWorkInPlaceAndDoNotSplit) {
 }
 
 TEST(ResourcePlan, ThreadsFollowTheCoresUpToALimit) {
-  const auto threads = [](unsigned cores) {
-    const ResourcePlan plan = plan_of_machine(cores, 1024);
+  const auto threads = [](unsigned cores, uint64_t memory = 1024) {
+    const ResourcePlan plan = plan_of_machine(cores, memory);
     return std::vector{plan.http_threads, plan.actor_threads, plan.reader_threads, plan.item_writers};
   };
   EXPECT_THAT(threads(3), testing::ElementsAre(2, 2, 2, 1));
   EXPECT_THAT(threads(8), testing::ElementsAre(4, 4, 4, 4));
-  EXPECT_THAT(threads(kServerCoresMax), testing::ElementsAre(16, 16, 8, 8));
+  EXPECT_THAT(threads(32), testing::ElementsAre(16, 16, 28, 8));
+  EXPECT_THAT(threads(kServerCoresMax, 65'536), testing::ElementsAre(64, 64, 64, 8));
+  EXPECT_THAT(threads(kServerCoresMax, 256), testing::ElementsAre(16, 16, 8, 8));
   EXPECT_EQ(plan_resources({.resources = {8, mebibytes(1024)}, .http_threads = 1}).http_threads, 1U);
 }
 
