@@ -7,6 +7,8 @@ struct LoadReport {
   cores @0 :Float32;
   usedCores @1 :Float32;
   replicas @2 :List(Replica);
+  waiting @3 :Float32;
+  hasWaited @4 :Bool;
 
   struct Replica {
     partition @0 :UInt64;

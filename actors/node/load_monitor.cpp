@@ -20,9 +20,11 @@ monitoring::Problem hot_key_problem(const model::Table& table, const cluster::Lo
     return make_problem(monitoring::ProblemKind::kCollectionKeptWhole, subject,
                         subject + " is busy, but " + cluster::describe_collection(key) + " is kept whole");
   }
+  const std::string text = subject + " is busy, and a split would not help: ";
+  if (watch.is_tied_by_transactions())
+    return make_problem(monitoring::ProblemKind::kHotKey, subject, text + "its transactions would span both halves");
   const char* cause = table.local_indexes.empty() ? "the same items, or to keys in order" : "one partition key";
-  return make_problem(monitoring::ProblemKind::kHotKey, subject,
-                      subject + " is busy, and a split would not help: most of its requests go to " + cause);
+  return make_problem(monitoring::ProblemKind::kHotKey, subject, text + "most of its requests go to " + cause);
 }
 
 }  // namespace
@@ -42,7 +44,7 @@ void LoadMonitor::measure(JobTime now) {
   const ClusterView::StatePtr state = view_.state();
   if (!state || view_.stopping || now <= measured_at_) return;
   const double seconds = std::chrono::duration<double>(now - std::exchange(measured_at_, now)).count();
-  measure_cpu(seconds);
+  measure_node(seconds);
   auto before = std::exchange(watches_, {});
   std::vector<std::shared_ptr<PartitionPort>> active;
   double node_work = 0;
@@ -78,26 +80,32 @@ void LoadMonitor::measure(JobTime now) {
   }
   std::erase_if(watches_, [](const auto& one) { return one.second.is_idle(); });
   cluster::LoadReport report = cpu_;
+  report.waiting = waits_.waiting();
+  report.has_waited = waits_.has_waited();
   for (const auto& [id, watch] : watches_) report.replicas.push_back(watch.load());
   view_.loads.set(view_.self(), std::move(report));
   hot_keys_.set(std::move(hot_keys));
 }
 
-void LoadMonitor::measure_cpu(double seconds) {
+void LoadMonitor::measure_node(double seconds) {
   if (!read_cpu_) return;
   const CpuReading reading = read_cpu_();
   const double used_cores = (reading.used_seconds - std::exchange(cpu_seconds_, reading.used_seconds)) / seconds;
   cluster::update_load_average(cpu_.used_cores, std::min(used_cores, reading.cores));  // --cores is not enforced
   if (reading.cores != cpu_.cores) cpu_ = {reading.cores};  // what was used under another quota says nothing
+  waits_.add(seconds, {reading.pool_seconds, storage_.readers->waited_seconds(), storage_.readers->for_disk().waited_seconds(),
+                       storage_.committer->waited_seconds(), storage_.applier->waited_seconds()});
 }
 
 double LoadMonitor::pressure_on(const cluster::LoadWatch& watch, double node_work) const {
   const cluster::WorkRate& work = watch.load().work;
   const double cost = cluster::cores_per_work(cpu_, node_work);
+  const double share = node_work > 0 ? work.total() / node_work : 0;
+  const double waiting = share * cluster::waiting_caused_by(node_work, waits_.waiting());
   const auto items_max = static_cast<double>(view_.split_policy.items_per_second);
   return std::max({cpu_.cores > 0 ? work.total() * cost / cpu_.cores / cluster::kBusyUtilization : 0,
-                   work.writes * cost / cluster::kPartitionCoresMax, items_max > 0 ? watch.items_per_second() / items_max : 0,
-                   watch.limit_share() / cluster::kAtLimitShare});
+                   waiting / cluster::kBusyUtilization, work.writes * cost / cluster::kPartitionCoresMax,
+                   items_max > 0 ? watch.items_per_second() / items_max : 0, watch.limit_share() / cluster::kAtLimitShare});
 }
 
 }  // namespace stator::actors

@@ -55,7 +55,7 @@ struct Node::Parts {
         view(
             options.cluster, options.formats_max, [this] { return storage.observer.damaged(); }, metrics),
         context(view, storage, node),
-        load(view, options.read_cpu),
+        load(view, storage, options.read_cpu),
         delays(view, *storage.background, options.client_delays),
         health(view, storage, options.store_failed),
         tables(view, health, streams, options.archive != nullptr || !options.cluster, ask_drained()),

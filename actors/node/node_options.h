@@ -42,6 +42,7 @@ class HomeThread;
 struct CpuReading {
   double cores = 0;         // that the process may use now, which can be a fraction
   double used_seconds = 0;  // since it started
+  double pool_seconds = 0;  // grows by the CPU time of an average thread in the busiest pool that carries requests
 };
 
 struct NodeOptions {

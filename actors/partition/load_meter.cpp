@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "cluster/load/partition_limits.h"
@@ -20,10 +19,10 @@ cluster::LoadSample sample_of_call(const PartitionCall& call, const api::PageAns
     return cluster::page_sample(part->range, forward, page->last_key);
   }
   if (call.keys.empty()) return {{}, model::KeyRange{}};
-  const std::string_view key = call.keys[choice % call.keys.size()];
+  if (call.is_step()) return cluster::transaction_sample(call.keys, choice);
   using Task = api::PartitionTask;
-  if (call.task() == Task::kItems || call.task() == Task::kIndexWrite || call.is_step()) return {std::string(key)};
-  const std::string hash(key.substr(0, model::kHashSize));
+  if (call.task() == Task::kItems || call.task() == Task::kIndexWrite) return cluster::batch_sample(call.keys, choice);
+  const std::string hash = call.keys[choice % call.keys.size()].substr(0, model::kHashSize);
   return {hash, model::KeyRange{hash, model::prefix_end(hash)}};
 }
 

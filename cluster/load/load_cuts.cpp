@@ -16,6 +16,8 @@ namespace {
 constexpr double kHalfShareMin = 0.2;
 // A cut between collections is preferred unless it misses the desired share by this much more.
 constexpr double kCollectionCutTolerance = 0.1;
+// What a transaction costs each half beyond its present cost, once it has to prepare and commit in separate log entries.
+constexpr double kCrossingSurcharge = 0.5;
 
 enum class CutSide : uint8_t { kLeft, kRight };
 
@@ -32,6 +34,21 @@ bool is_only_on(CutSide side, const LoadSample& sample, std::string_view at) {
 double share_only_on(CutSide side, std::span<const LoadSample> samples, std::string_view at) {
   const auto count = std::ranges::count_if(samples, [&](const LoadSample& sample) { return is_only_on(side, sample, at); });
   return static_cast<double>(count) / static_cast<double>(samples.size());
+}
+
+// The share of the present work that a cut would add to each half.
+double surcharge_at(std::span<const LoadSample> samples, std::string_view at) {
+  const auto crossing = std::ranges::count_if(samples, [at](const LoadSample& sample) {
+    return sample.is_transaction && !is_only_on(CutSide::kLeft, sample, at) && !is_only_on(CutSide::kRight, sample, at);
+  });
+  return kCrossingSurcharge * static_cast<double>(crossing) / static_cast<double>(samples.size());
+}
+
+// Nothing for a single key.
+std::optional<model::KeyRange> range_around_keys(std::span<const std::string> keys) {
+  if (keys.size() == 1) return std::nullopt;
+  const auto [first, last] = std::ranges::minmax_element(keys);
+  return model::KeyRange{*first, *last + '\0'};
 }
 
 // Moves the cut into one side, past so many quarters of that side's samples. REQUIRES: the side has a sample.
@@ -55,7 +72,8 @@ std::string edge_of_work(CutSide side, std::span<const LoadSample> samples, std:
 bool keeps_work(CutSide side, std::span<const LoadSample> samples, std::string_view at) {
   const size_t third = (samples.size() + 2) / 3;
   const auto oldest = samples.first(third);
-  if (share_only_on(side, samples, at) < kHalfShareMin || share_only_on(side, oldest, at) < kHalfShareMin / 2) return false;
+  if (share_only_on(side, samples, at) < kHalfShareMin + surcharge_at(samples, at)) return false;
+  if (share_only_on(side, oldest, at) < kHalfShareMin / 2) return false;
   const auto newest_beyond = [&](size_t quarters) {
     return share_only_on(side, samples.last(third), edge_of_work(side, oldest, at, quarters));
   };
@@ -84,6 +102,18 @@ LoadSample page_sample(model::KeyRange range, bool forward, std::string_view las
   // A page that continues another begins at an item's key followed by a zero byte.
   std::string key = range.from.substr(0, std::max(range.from.find_last_not_of('\0') + 1, model::kHashSize));
   return {std::move(key), std::move(range)};
+}
+
+LoadSample batch_sample(std::span<const std::string> keys, uint64_t choice) {
+  STATOR_ASSERT(!keys.empty(), "a batch has an item");
+  const size_t parts = keys.size() + 1;
+  if (choice % parts < keys.size()) return {keys[choice % parts]};
+  return {keys[choice / parts % keys.size()], range_around_keys(keys)};
+}
+
+LoadSample transaction_sample(std::span<const std::string> keys, uint64_t choice) {
+  STATOR_ASSERT(!keys.empty(), "a transaction has an item");
+  return {keys[choice % keys.size()], range_around_keys(keys), /*is_transaction=*/true};
 }
 
 std::vector<LoadCut> find_load_cuts(std::span<const LoadSample> samples, bool within_collections) {

@@ -1,6 +1,7 @@
 // Finds where a split would divide a partition's work. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -19,13 +20,19 @@ struct LoadSample {
   std::string key;
   // The keys that the request covers, unless it only concerns the item at `key`.
   std::optional<model::KeyRange> range = {};
+  bool is_transaction = false;
 };
 
 // The sample of a page that was to read `range`. `last_key` is the item at which it stopped, or empty if it reached the end.
 LoadSample page_sample(model::KeyRange range, bool forward, std::string_view last_key);
 
+// The samples of requests for several items. `choice` varies from sample to sample. REQUIRES: !keys.empty().
+// A split divides a batch's items, but both halves have the cost of the call, which counts as one more item.
+LoadSample batch_sample(std::span<const std::string> keys, uint64_t choice);
+LoadSample transaction_sample(std::span<const std::string> keys, uint64_t choice);
+
 // `samples` are in the order of their arrival. The cuts are near a half and a third of the work, and between item collections if
-// that is nearly as good. There are none for a hot key, for pages that would cross them, or for keys that arrive in order.
+// that is nearly as good. There are none for a hot key, for requests that would cross them, or for keys that arrive in order.
 std::vector<LoadCut> find_load_cuts(std::span<const LoadSample> samples, bool within_collections);
 
 // The cut whose left share is closest to `share`. REQUIRES: !cuts.empty().

@@ -17,6 +17,8 @@ constexpr size_t kRoughSamplesMin = 16;
 
 double item_rate(const LoadWindow& window) { return static_cast<double>(window.items) / window.seconds; }
 
+bool cuts_a_collection(const LoadCut& cut) { return cut.at.size() > model::kHashSize; }
+
 }  // namespace
 
 void update_load_average(double& average, double latest, size_t windows) {
@@ -44,6 +46,7 @@ void LoadWatch::add(uint32_t range_epoch, ReplicaRole role, const LoadWindow& wi
     load_.sustained_items = static_cast<uint32_t>(std::min(item_rate(std::ranges::min(windows_, {}, item_rate)), 1e9));
     load_.at_partition_limit = limit_share() >= kAtLimitShare;
   }
+  if (sampled_windows_ != 0) drift_.add(samples);
   std::ranges::move(samples, std::back_inserter(samples_));
   if (samples_.size() > kLoadSamplesMax) samples_.erase(samples_.begin(), samples_.end() - kLoadSamplesMax);
 }
@@ -51,21 +54,39 @@ void LoadWatch::add(uint32_t range_epoch, ReplicaRole role, const LoadWindow& wi
 uint64_t LoadWatch::look_for_cuts(bool within_collections) {
   if (measured_.total() == 0) return 0;
   if (samples_.size() >= (++sampled_windows_ > kAveragedWindows ? kRoughSamplesMin : kLoadSamplesMax / 2)) {
-    load_.cuts = find_load_cuts(samples_, within_collections);
+    load_.cuts = lasting_cuts(within_collections);
     const auto without_key = static_cast<size_t>(std::ranges::count_if(samples_, &std::string::empty, &LoadSample::key));
     windows_without_cuts_ = load_.cuts.empty() && 2 * without_key < samples_.size() ? windows_without_cuts_ + 1 : 0;
+    if (!drift_.is_ready() && std::ranges::any_of(load_.cuts, cuts_a_collection)) load_.cuts.clear();
   }
   // An odd interval is unlikely to fall in step with requests that repeat in a cycle.
   return static_cast<uint64_t>(1e6 * measured_.total() / std::clamp(items_per_second(), 1.0, kSamplesPerSecond)) | 1U;
 }
 
+// Hashes scatter the collections, so work only drifts within one.
+std::vector<LoadCut> LoadWatch::lasting_cuts(bool within_collections) const {
+  std::vector<LoadCut> cuts = find_load_cuts(samples_, within_collections);
+  const auto drifts = [this](const LoadCut& cut) { return cuts_a_collection(cut) && drift_.drifts_across(cut.at); };
+  if (std::ranges::any_of(cuts, drifts)) return find_load_cuts(samples_, /*within_collections=*/false);
+  return cuts;
+}
+
+bool LoadWatch::is_tied_by_transactions() const {
+  std::vector<LoadSample> untied = samples_;
+  for (LoadSample& sample : untied) {
+    if (sample.is_transaction) sample.range.reset();
+  }
+  return !find_load_cuts(untied, /*within_collections=*/false).empty();
+}
+
 std::string LoadWatch::busy_collection() const {
-  const std::vector<LoadCut> cuts = find_load_cuts(samples_, /*within_collections=*/true);
+  const std::vector<LoadCut> cuts = lasting_cuts(/*within_collections=*/true);
   return cuts.empty() ? std::string() : cuts.front().at;
 }
 
 void LoadWatch::forget_cuts() {
   samples_ = std::vector<LoadSample>();
+  drift_ = {};
   load_.cuts.clear();
   sampled_windows_ = windows_without_cuts_ = 0;
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/load/drift_watch.h"
 #include "cluster/load/load_cuts.h"
 #include "cluster/wire/load_report.h"
 
@@ -50,14 +51,19 @@ class LoadWatch {
   bool has_hot_key() const { return windows_without_cuts_ >= kSustainedWindows; }
   // Returns a key of the collection within which a cut would divide the work, or an empty string. REQUIRES: has_hot_key().
   std::string busy_collection() const;
+  // There would be a cut between collections if no transaction crossed it. REQUIRES: has_hot_key().
+  bool is_tied_by_transactions() const;
   bool is_idle() const { return !load_.provisional && items_per_second() == 0; }
 
  private:
+  std::vector<LoadCut> lasting_cuts(bool within_collections) const;
+
   ReplicaLoad load_;
   ReplicaRole role_;
   WorkRate measured_;
   std::vector<LoadWindow> windows_;  // the oldest first
   std::vector<LoadSample> samples_;  // the oldest first
+  DriftWatch drift_;
   size_t sampled_windows_ = 0;
   size_t windows_without_cuts_ = 0;
 };

@@ -18,7 +18,7 @@ constexpr uint64_t read_cost_micros(uint64_t seeks, uint64_t rows, uint64_t byte
 // What a write costs its leader beyond what it costs every replica: evaluating it, and sending it to the followers.
 inline constexpr double kLeaderWriteSurcharge = 0.5;
 
-// The share of its cores from which a node is relieved of work.
+// The share of its cores in use, or of the time for which its work waits, from which a node is relieved of work.
 inline constexpr double kBusyUtilization = 0.6;
 // A partition's writes run on one thread at a time. That thread is nearly saturated when they take so many cores in all.
 inline constexpr double kPartitionCoresMax = 1.5;
@@ -28,6 +28,13 @@ inline constexpr double kPartitionCoresMax = 1.5;
 inline double cores_per_work(const LoadReport& node, double work) {
   constexpr double kCoresPerWorkMax = 50;
   return work > 0 ? std::min(node.used_cores / work, kCoresPerWorkMax) : 0;
+}
+
+// The part of the share `waiting` that so much work can account for. A trickle of requests that waits has met a stalled disk or
+// other processes, and a split would cure neither. The cap ignores the cores, because a disk does not grow with them.
+inline double waiting_caused_by(double work, double waiting) {
+  constexpr double kWaitingPerWorkMax = 50;
+  return std::min(waiting, work * kWaitingPerWorkMax);
 }
 
 }  // namespace stator::cluster

@@ -31,11 +31,17 @@ model::NodeId preferred_leader_node(const Partition& partition) {
   return leader == partition.replicas.end() ? model::NodeId{} : leader->node;
 }
 
+bool NodeWork::is_busy() const {
+  return std::max(work_per_core() * cores_per_work, waiting_caused_by(work, waiting)) >= kBusyUtilization;
+}
+
 LoadMap::LoadMap(const ClusterState& state, const LoadReports& reports) {
   for (const auto& [id, report] : reports) {
     if (report->cores > 0) {
       nodes_[id].cores = report->cores;
       nodes_[id].utilization = report->utilization();
+      nodes_[id].waiting = report->waiting;
+      nodes_[id].has_waited = report->has_waited;
     }
     for (const ReplicaLoad& load : report->replicas) {
       if (const Partition* partition = state.partitions.get(load.partition))
@@ -83,17 +89,20 @@ bool LoadMap::may_even(double work, model::NodeId from, model::NodeId to) const 
   const NodeWork* source = find(from);
   const NodeWork* target = find(to);
   if (source == nullptr || target == nullptr) return true;
-  if (source->provisional && source->utilization >= kEvenedUtilizationMax) return false;
+  if (source->provisional && source->saturation() >= kEvenedUtilizationMax) return false;
   if (!source->is_significant(work) && !target->is_significant(work)) return true;
+  // Spreading would not undo a move that leaves the target with less work than the source.
+  if (target->work_per_core(work) <= source->work_per_core(-work)) return true;
+  // Waits end as soon as a node is relieved, and its idle cores do not tell how much more work would bring them back.
+  if ((source->has_waited || target->has_waited) && waiting_caused_by(target->work + work, 1) >= kEvenedUtilizationMax)
+    return false;
   // After a move between the two nodes, its work counts for one while its CPU time is still measured on the other. Only their
   // sums agree. The busier node's own cost still counts, because its cores may be slower.
   LoadReport both;
   both.used_cores = (source->utilization * source->cores) + (target->utilization * target->cores);
   const NodeWork* busier = source->work > target->work ? source : target;
   const double cost = std::max(busier->cores_per_work, cores_per_work(both, source->work + target->work));
-  // Spreading would not undo a move that leaves the target with less work than the source.
-  return target->work_per_core(work) <= source->work_per_core(-work) ||
-         target->work_per_core(work) * cost < kEvenedUtilizationMax;
+  return target->work_per_core(work) * cost < kEvenedUtilizationMax;
 }
 
 }  // namespace stator::cluster

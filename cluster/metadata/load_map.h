@@ -3,6 +3,7 @@
 // not planned a second time while the reports lag behind. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <vector>
@@ -28,15 +29,19 @@ struct PartitionWork {
 
 struct NodeWork {
   double cores = 0;
-  double utilization = 0;  // as measured
+  double utilization = 0;  // of its cores, as measured
+  double waiting = 0;      // this and the next are as in LoadReport
+  bool has_waited = false;
   double work = 0;
   double cores_per_work = 0;
   bool provisional = false;  // the work of one of its main partitions is not known
   std::vector<const PartitionWork*> partitions;
 
   double work_per_core(double more = 0) const { return (work + more) / cores; }
-  // The part of the utilization that requests can account for.
-  double request_utilization() const { return work_per_core() * cores_per_work; }
+  // How close it is to the limit of its cores, a pool or its disk, from 0 to 1.
+  double saturation() const { return std::max(utilization, waiting); }
+  // Only the part of the saturation that requests can account for makes it busy.
+  bool is_busy() const;
   // Whether moving so much work away could make a difference.
   bool is_significant(double some) const { return some > work / 200; }
 };

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "cluster/load/load_cuts.h"
-#include "cluster/load/work_cost.h"
 #include "cluster/log/log_entry.h"
 #include "cluster/metadata/needed_splits.h"
 #include "model/assert.h"
@@ -15,8 +14,8 @@
 namespace stator::cluster {
 namespace {
 
-// A target's measured utilization is lower than its source's by at least this.
-constexpr double kSpareUtilizationMin = 0.05;
+// A target's measured saturation is lower than its source's by at least this.
+constexpr double kSpareSaturationMin = 0.05;
 // A target has at most this share of its source's work per core before a move, and the next share after it.
 constexpr double kTargetShareBefore = 0.8;
 constexpr double kTargetShareAfter = 0.92;
@@ -43,7 +42,7 @@ class Spreader {
 
   std::vector<MetadataCommand> plan() {
     for (auto id = by_load_.rbegin(); id != by_load_.rend(); ++id) {
-      if (is_available(*id) && node(*id).request_utilization() >= kBusyUtilization) relieve(*id);
+      if (is_available(*id) && node(*id).is_busy()) relieve(*id);
     }
     return std::move(steps_);
   }
@@ -81,7 +80,7 @@ class Spreader {
   std::vector<Relief> reliefs_of(model::NodeId id) const {
     const NodeWork& source = node(id);
     const auto is_spare = [&](model::NodeId to) {
-      return is_available(to) && node(to).utilization <= source.utilization - kSpareUtilizationMin &&
+      return is_available(to) && node(to).saturation() <= source.saturation() - kSpareSaturationMin &&
              node(to).work_per_core() <= kTargetShareBefore * source.work_per_core();
     };
     if (std::ranges::none_of(by_load_, is_spare)) return {};

@@ -1,4 +1,4 @@
-// Spreads the work of busy nodes to nodes that have spare CPU time (docs/internals/load.md): by passing on leaderships, by moving
+// Spreads the work of busy nodes to nodes that have spare capacity (docs/internals/load.md): by passing on leaderships, by moving
 // replicas, and by splitting partitions that are too busy to be moved whole. Each move leaves its target with clearly less work
 // than its source had, so under a steady load the plan comes to rest. Pure.
 #pragma once

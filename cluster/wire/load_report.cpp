@@ -14,6 +14,8 @@ std::string encode_load_report(const LoadReport& report) {
   auto out = message.initRoot<schemas::LoadReport>();
   out.setCores(static_cast<float>(report.cores));
   out.setUsedCores(static_cast<float>(report.used_cores));
+  out.setWaiting(static_cast<float>(report.waiting));
+  out.setHasWaited(report.has_waited);
   auto replicas = out.initReplicas(static_cast<unsigned>(report.replicas.size()));
   for (unsigned i = 0; i < replicas.size(); ++i) {
     const ReplicaLoad& load = report.replicas[i];
@@ -43,6 +45,8 @@ std::optional<LoadReport> decode_load_report(std::string_view body) {
   auto decoded = decode_body<LoadReport>(body, WireError{}, [&](BodyReader& reader) -> model::Result<LoadReport, WireError> {
     const auto in = reader.root<schemas::LoadReport>();
     LoadReport report{checked(in.getCores()), checked(in.getUsedCores())};
+    report.waiting = checked(in.getWaiting());
+    report.has_waited = in.getHasWaited();
     for (const auto replica : in.getReplicas()) {
       ReplicaLoad& load = report.replicas.emplace_back();
       load.partition = model::PartitionId(replica.getPartition());

@@ -46,6 +46,8 @@ struct LoadReport {
   double cores = 0;                        // that the process may use, which can be a fraction; 0 if it is not known
   double used_cores = 0;                   // over the last few seconds
   std::vector<ReplicaLoad> replicas = {};  // idle ones are left out
+  double waiting = 0;       // the share of the time for which its work waits for a pool or the disk (cluster/load/wait_watch.h)
+  bool has_waited = false;  // that has made it busy within the last day
 
   double utilization() const { return cores > 0 ? used_cores / cores : 0; }
   bool operator==(const LoadReport&) const = default;

@@ -2,6 +2,7 @@
 #include "server/serve/node_setup.h"
 
 #include "server/settings/machine_resources.h"
+#include "server/settings/pool_times.h"
 #include "server/version.h"
 
 namespace stator::server {
@@ -10,10 +11,10 @@ namespace {
 // Finding the CPU quota takes several files of the kernel, so it is paced by CPU time: an idle process rarely looks.
 std::function<actors::CpuReading()> cpu_reader(unsigned assumed_cores) {
   constexpr double kCpuSecondsBetweenReads = 0.05;
-  return [assumed_cores, last = actors::CpuReading{}]() mutable {
+  return [assumed_cores, last = actors::CpuReading{}, pools = PoolTimes()]() mutable {
     const double used = process_cpu_seconds();
     if (last.used_seconds == 0 || used >= last.used_seconds + kCpuSecondsBetweenReads) last = {usable_cores(assumed_cores), used};
-    return actors::CpuReading{last.cores, used};
+    return actors::CpuReading{last.cores, used, pools.busiest_seconds(used)};
   };
 }
 

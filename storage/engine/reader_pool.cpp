@@ -18,6 +18,8 @@ constexpr uint64_t kUncountedWaitBytes = uint64_t{32} * 1024;
 // An additional thread therefore ends after a large one. Jobs that do not count their memory are judged by their time.
 constexpr uint64_t kLargeJobBytes = uint64_t{256} * 1024;
 constexpr std::chrono::milliseconds kLargeJobTime{1};
+// With so many reads in flight, the queue is at the disk: a volume that takes 1 ms would have to serve 16,000 a second.
+constexpr size_t kBusyDiskReads = 16;
 
 }  // namespace
 
@@ -69,6 +71,7 @@ class ReaderPool::Worker final : public DiskWaiter {
     if (!std::exchange(has_yielded_, false)) return;
     std::unique_lock lock(pool_.mutex_);
     ++pool_.resuming_;
+    pool_.time_waits();
     pool_.long_running_ += long_jobs_;
     pool_.wake_reserve();
     pool_.slot_freed_.wait(lock, [this] { return pool_.running_ < pool_.slots_; });
@@ -178,11 +181,23 @@ FairQueue::Duration ReaderPool::backlog(const os::WorkTicket& ticket) const {
   return jobs_.backlog(ticket);
 }
 
+double ReaderPool::waited_seconds() const {
+  const std::lock_guard lock(mutex_);
+  return waits_.seconds();
+}
+
+// A job that has a free slot only waits for the kernel to run its thread, which says nothing about this node's load.
+void ReaderPool::time_waits() {
+  const bool lacks_slots = jobs_.size() > jobs_.size(model::WorkClass::kBackground) && running_ + resuming_ >= slots_;
+  waits_.set_waiting(lacks_slots || yielded_ - resuming_ >= kBusyDiskReads);
+}
+
 // The reserve thread has no `worker`, and needs no slot.
 void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& lock, Worker* worker) {
   const auto begin = os::WorkClock::now();
   FairQueue::Job job = jobs_.pop(work, begin);
   if (worker != nullptr) worker->begin_job(work);
+  time_waits();
   lock.unlock();
   job.run();
   job.run = nullptr;  // what it holds goes without the lock
@@ -230,6 +245,7 @@ void ReaderPool::retire(std::unique_lock<std::mutex>& lock) {
 
 // Wakes one thread for a queued job. That one calls this again when it takes the job.
 void ReaderPool::fill_slots() {
+  time_waits();
   if (resuming_ != 0 && running_ < slots_) slot_freed_.notify_one();
   if (can_start_job()) {
     if (idle_ != 0) {

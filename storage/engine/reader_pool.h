@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "os/memory_budget.h"
+#include "os/wait_timer.h"
 #include "storage/engine/fair_queue.h"
 #include "storage/engine/read_budget.h"
 #include "storage/files/observer.h"
@@ -56,6 +57,8 @@ class ReaderPool {
   void stop();
   size_t waiting() const;
   FairQueue::Duration backlog(const os::WorkTicket& ticket) const;
+  // For how long in all the jobs of clients have found no free slot, or many jobs have waited for the disk at once.
+  double waited_seconds() const;
   ShedCounts& shed() { return shed_; }
   // The pool for items that are not in memory. It has its own queue, so that the others never wait behind them.
   ReaderPool& for_disk() { return for_disk_ ? *for_disk_ : *this; }
@@ -73,6 +76,7 @@ class ReaderPool {
   bool await_job(bool permanent, std::unique_lock<std::mutex>& lock);
   void retire(std::unique_lock<std::mutex>& lock);
   void fill_slots();
+  void time_waits();
   bool needs_reserve() const { return long_running_ >= slots_ && jobs_.size(model::WorkClass::kItem) != 0; }
   void wake_reserve();
   void run_first(model::WorkClass work, std::unique_lock<std::mutex>& lock, Worker* worker);
@@ -97,6 +101,7 @@ class ReaderPool {
   size_t resuming_ = 0;      // those of them that want it back
   size_t long_running_ = 0;  // running or resuming jobs of other classes than single items
   os::WorkClock::time_point last_yield_;
+  os::WaitTimer waits_;
   bool stopping_ = false;
   std::vector<std::thread> threads_;
   std::thread retired_;  // the last one that has ended; the next one joins it

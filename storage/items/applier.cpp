@@ -138,6 +138,11 @@ std::optional<Error> Applier::failure() const {
   return failed_;
 }
 
+double Applier::waited_seconds() const {
+  const std::lock_guard lock(mutex_);
+  return waits_.seconds();
+}
+
 void Applier::stop() {
   {
     std::lock_guard lock(mutex_);
@@ -168,6 +173,7 @@ Applier::Taken Applier::take() {
   Taken taken;
   std::lock_guard lock(mutex_);
   while (!waiting_.empty() && taken.bytes < limits_.write_bytes) take_batch(0, taken);
+  waits_.set_waiting(!waiting_.empty() || (!taken.batches.empty() && std::chrono::steady_clock::now() < pacer_.next_write()));
   while (!sync_requests_.empty() && (waiting_.empty() || sync_requests_.front().after <= waiting_.front().number)) {
     taken.syncs.push_back(std::move(sync_requests_.front()));
     sync_requests_.pop_front();
@@ -274,6 +280,7 @@ void Applier::run() {
     run_room_callbacks();
     std::lock_guard lock(mutex_);
     busy_ = on_disk_ = false;
+    if (waiting_.empty()) waits_.set_waiting(false);
     if (stopping && waiting_.empty() && taken.sync) break;  // callers may have applied during an earlier sync
   }
   fail(stopped_applier());  // what came in at the last moment

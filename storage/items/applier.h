@@ -16,6 +16,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "os/wait_timer.h"
 #include "storage/items/compactor.h"
 #include "storage/items/item_store.h"
 #include "storage/items/write_pacer.h"
@@ -72,6 +73,8 @@ class Applier {
   void set_short_of_space(bool is_short) { compactor_.set_short_of_space(is_short); }
 
   std::optional<Error> failure() const;
+  // For how long in all more has waited than one write takes, or compactions have held writes back.
+  double waited_seconds() const;
   // Applies what waits, syncs, then ends the thread.
   void stop();
 
@@ -139,6 +142,7 @@ class Applier {
   os::Pacer deletions_{limits_.budget, os::BackgroundClass::kDeletion};  // the thread's
   std::chrono::steady_clock::time_point deleted_at_{};   // the thread's: when rows were deleted last
   WritePacer pacer_;                                     // by mutex_
+  os::WaitTimer waits_;                                  // by mutex_
   Compactor compactor_;
   std::thread small_thread_;  // by mutex_ until stopping_; starts on demand
   std::thread thread_;

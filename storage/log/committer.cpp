@@ -75,6 +75,11 @@ SyncTimes Committer::sync_times() const {
   return sync_times_;
 }
 
+double Committer::waited_seconds() const {
+  const std::lock_guard lock(mutex_);
+  return waits_.seconds();
+}
+
 void Committer::stop() {
   {
     std::lock_guard lock(mutex_);
@@ -92,6 +97,7 @@ void Committer::run() {
       changed_.wait(lock, [this] { return queue_.has_work() || stopping_; });
       if (!queue_.has_work()) break;
       batch = queue_.take();
+      waits_.set_waiting(queue_.waiting() != 0);
       sync_times_.begin(std::chrono::steady_clock::now());
     }
     write(std::move(batch));
@@ -115,6 +121,7 @@ void Committer::write(CommitBatch batch) {
   {
     std::lock_guard lock(mutex_);
     sync_times_.end(std::chrono::steady_clock::now());
+    waits_.set_waiting(false);
     refused = queue_.finish(outcome);
     if (queue_.has_room()) room.swap(waiting_for_room_);
   }

@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "os/wait_timer.h"
 #include "storage/log/callback_scope.h"
 #include "storage/log/committer_queue.h"
 #include "storage/log/sync_times.h"
@@ -40,6 +41,8 @@ class Committer {
   std::optional<Error> failure() const;
   // Does not wait for the disk.
   SyncTimes sync_times() const;
+  // For how long in all it has written full batches while more waited. Slow syncs alone add nothing.
+  double waited_seconds() const;
   // Writes what waits, then ends the thread. What is submitted later gets kClosed.
   void stop();
 
@@ -56,6 +59,7 @@ class Committer {
   std::vector<std::function<void()>> waiting_for_room_;  // by mutex_
   bool stopping_ = false;                                // by mutex_
   SyncTimes sync_times_;                                 // by mutex_
+  os::WaitTimer waits_;                                  // by mutex_
   std::thread thread_;
 };
 

@@ -47,7 +47,11 @@ class Workload:
         assert self.client.update_item(**self.increment(key), ReturnValues="ALL_NEW")["Attributes"] == self.item(key)
 
     def transact(self, draw):
-        self.client.transact_write_items(TransactItems=[{"Update": self.increment(key)} for key in draw.sample(KEYS[20:40], 4)])
+        """The reads keep transactions a small part of the work. Otherwise no split would pay."""
+        updates = {key: self.increment(key) for key in draw.sample(KEYS[20:40], 4)}
+        self.client.transact_write_items(TransactItems=[{"Update": update} for update in updates.values()])
+        for key, update in 3 * list(updates.items()):
+            assert self.client.get_item(TableName=update["TableName"], Key=update["Key"], ConsistentRead=True)["Item"] == self.item(key)
 
     def batch(self, draw):
         keys = draw.sample(KEYS[40:], 8)

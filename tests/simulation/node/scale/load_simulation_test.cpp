@@ -37,7 +37,7 @@ class LoadRun final : public Run {
       bool rests = false;
       for (int period = 0; period < 10 && !rests; ++period) {
         const std::string placed = placement();
-        const double busiest = serve(keys, 20);
+        const double busiest = serve(keys, 30);  // longer than a shift can pass for drift
         rests = placement() == placed;
         EXPECT_TRUE(!rests || busiest < 0.9 * cores_) << placed;
       }

@@ -7,6 +7,7 @@
 #include <random>
 
 #include "cluster/load/load_cuts.h"
+#include "cluster/load/wait_watch.h"
 
 namespace stator::cluster {
 namespace {
@@ -111,6 +112,89 @@ TEST(LoadCuts, PartTwoTimeSeries) {
   EXPECT_FALSE(cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(chance % 2, 5000 - number); }).empty());
 }
 
+TEST(LoadCuts, DivideTransactionsOnlyIfFewWouldCross) {
+  const auto cuts_with = [](uint64_t transfers_in_ten) {
+    return cuts_of([=](uint64_t chance, uint64_t number) {
+      const uint64_t other = number % 10 < transfers_in_ten ? chance / 90 : chance;
+      return transaction_sample(std::vector{sampled_item(chance % 90), sampled_item(other % 90, 1)}, number);
+    });
+  };
+  EXPECT_TRUE(cuts_with(10).empty());
+  EXPECT_FALSE(cuts_with(2).empty());
+}
+
+TEST(LoadCuts, DivideTheItemsOfBatchesButNotTheirCalls) {
+  const auto bulk_load = [](uint64_t chance, uint64_t number) {
+    std::vector<std::string> keys;
+    while (keys.size() < 25) keys.push_back(sampled_item((chance + (7 * keys.size())) % 90));
+    return batch_sample(keys, number);
+  };
+  EXPECT_FALSE(cuts_of(bulk_load).empty());
+  // The second item has a quarter of the work, but each of its requests would still go to the first one's half too.
+  const auto beside_a_hot_item = [](uint64_t, uint64_t number) {
+    return number % 2 == 0 ? LoadSample{sampled_item(1)}
+                           : batch_sample(std::vector{sampled_item(1), sampled_item(2)}, number / 2);
+  };
+  EXPECT_TRUE(cuts_of(beside_a_hot_item).empty());
+}
+
+// Counts the seconds of 24 in which a cut is offered. `request` takes a random number and the time in milliseconds.
+int seconds_with_cuts(const auto& request, bool tied_by_transactions = false) {
+  std::mt19937_64 random(1);
+  LoadWatch watch(model::PartitionId(1), 1, ReplicaRole::kLeader);
+  int count = 0;
+  for (uint64_t second = 0; second < 24; ++second) {
+    std::vector<LoadSample> samples;
+    while (samples.size() < 250) samples.push_back(LoadSample{request(random(), (1000 * second) + (4 * samples.size()))});
+    watch.add(1, ReplicaRole::kLeader, {.items = 1000, .work = {.writes = 0.5}}, std::move(samples));
+    watch.look_for_cuts(true);
+    count += watch.load().cuts.empty() ? 0 : 1;
+  }
+  EXPECT_EQ(watch.has_hot_key(), count == 0);
+  EXPECT_EQ(watch.has_hot_key() && watch.is_tied_by_transactions(), tied_by_transactions);
+  return count;
+}
+
+TEST(LoadWatch, ARangeThatDriftsSlowlyIsNotCut) {
+  EXPECT_GE(seconds_with_cuts([](uint64_t chance, uint64_t) { return sampled_item(1, chance % 120'000); }), 12);
+  // The requests go to the items of the last two minutes.
+  EXPECT_EQ(seconds_with_cuts([](uint64_t chance, uint64_t now) { return sampled_item(1, now + (chance % 120'000)); }), 0);
+  EXPECT_EQ(seconds_with_cuts([](uint64_t chance, uint64_t now) { return sampled_item(1, 500'000 - now - (chance % 120'000)); }),
+            0);
+  const auto with_strays = [](uint64_t chance, uint64_t now) {
+    return sampled_item(1, (chance % 30'000) + (now % 100 == 0 ? 0 : 500'000 + now));
+  };
+  EXPECT_EQ(seconds_with_cuts(with_strays), 0);
+  EXPECT_GE(seconds_with_cuts([](uint64_t chance, uint64_t now) { return sampled_item(chance % 10, now); }), 20);
+}
+
+TEST(LoadWatch, TellsWhenTransactionsPreventACut) {
+  const auto transfer = [](uint64_t chance, uint64_t now) {
+    return transaction_sample(std::vector{sampled_item(chance % 10), sampled_item(chance / 10 % 10)}, now);
+  };
+  EXPECT_EQ(seconds_with_cuts(transfer, /*tied_by_transactions=*/true), 0);
+}
+
+TEST(WaitWatch, CountsOnlySustainedWaitsAndRemembersThemForADay) {
+  WaitWatch watch;
+  double total = 100;
+  const auto waiting_after = [&](int windows, double share, double seconds = 1) {
+    for (int i = 0; i < windows; ++i) {
+      total += share * seconds;
+      watch.add(seconds, {total / 2, total});
+    }
+    return watch.waiting();
+  };
+  EXPECT_EQ(waiting_after(7, 1), 0);
+  EXPECT_EQ(waiting_after(10, 0.25), 0.25);
+  EXPECT_FALSE(watch.has_waited());
+  EXPECT_EQ(waiting_after(8, 0.75, 2), 0.75);
+  EXPECT_EQ(waiting_after(3, 0), 0);
+  EXPECT_TRUE(watch.has_waited());
+  waiting_after(24, 0, 3600);
+  EXPECT_FALSE(watch.has_waited());
+}
+
 TEST(LoadWatch, ABurstIsNotSustained) {
   LoadWatch watch(model::PartitionId(1), 1, ReplicaRole::kLeader);
   const LoadWindow busy{.seconds = 2, .items = 1000, .write_limit_share = 1};
@@ -138,7 +222,7 @@ TEST(LoadWatch, WorkStaysProvisionalUntilItsNewOwnerCanReportIt) {
 }
 
 TEST(LoadReportWire, KeepsAllFieldsAndRefusesNonsense) {
-  LoadReport report{0.5, 0.25, {{model::PartitionId(7), 3, true, {1, 2, 4}, 900, true, {{"key", 0.5}}}}};
+  LoadReport report{0.5, 0.25, {{model::PartitionId(7), 3, true, {1, 2, 4}, 900, true, {{"key", 0.5}}}}, 0.75, true};
   const std::string bytes = encode_load_report(report);
   EXPECT_EQ(decode_load_report(bytes), report);
   std::mt19937_64 random(1);

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "cluster/load/load_watch.h"
+#include "cluster/load/wait_watch.h"
 #include "cluster/log/log_entry.h"
 #include "cluster/metadata/load_map.h"
 #include "model/byte_order.h"
@@ -55,6 +56,7 @@ class LoadedCluster : public RebalanceModel {
   double offered = 1e9;              // the most that clients send
   double background = 0.02;          // CPU time of other work, on node 1
   std::map<uint64_t, double> cores;  // 1 for those that are missing
+  double bottleneck = 1e9;           // a pool or the disk keeps each node from using more cores than these
   double throughput = 0;
 
  private:
@@ -84,12 +86,16 @@ class LoadedCluster : public RebalanceModel {
       }
     }
     throughput = offered;
-    for (const auto& [id, cost] : costs) throughput = std::min(throughput, 0.98 * cores_of(id) / cost);
+    for (const auto& [id, cost] : costs) throughput = std::min(throughput, 0.98 * std::min(cores_of(id), bottleneck) / cost);
     ++second_;
     for (const auto& [id, cost] : costs) {
       update_load_average(used_[id], (cost * throughput) + (id.value == 1 ? background : 0));
       watches_[id] = measure(id, std::move(watches_[id]));
       LoadReport report{cores_of(id), used_[id]};
+      waited_[id] += cost * throughput > 0.9 * bottleneck ? 1 : 0;
+      waits_[id].add(1, {waited_[id]});
+      report.waiting = waits_[id].waiting();
+      report.has_waited = waits_[id].has_waited();
       for (const auto& [partition, watch] : watches_[id]) report.replicas.push_back(watch.load());
       if ((second_ + id.value) % 2 == 0) sight.loads[id] = std::make_shared<const LoadReport>(std::move(report));
     }
@@ -126,6 +132,8 @@ class LoadedCluster : public RebalanceModel {
   std::vector<std::string> keys_;  // each gets the same share of the requests
   std::map<model::NodeId, Watches> watches_;
   std::map<model::NodeId, double> used_;
+  std::map<model::NodeId, double> waited_;
+  std::map<model::NodeId, WaitWatch> waits_;
   uint64_t second_ = 0;
 };
 

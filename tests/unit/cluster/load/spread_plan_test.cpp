@@ -29,6 +29,52 @@ TEST(SpreadPlan, ThreeNodesKeepOnePartitionAndNineServeMuchMore) {
   }
 }
 
+TEST(SpreadPlan, SixNodesServeNearlyTwiceTheWritesOfThree) {
+  LoadedCluster three("abc", 1);
+  three.run(1);
+  for (const char* zones : {"abcabc", "aaaaaa", "abcdef"}) {
+    LoadedCluster six(zones, 1);
+    six.run(90);
+    EXPECT_GT(six.throughput, 1.8 * three.throughput) << zones;
+  }
+}
+
+TEST(SpreadPlan, WorkThatWaitsSpreadsAlthoughCoresAreIdleAndThenRests) {
+  for (uint64_t seed = 0; seed < 8; ++seed) {
+    LoadedCluster cluster("abcabc", seed);
+    cluster.add_partitions(seed);
+    cluster.request = kRequestMixes.at(seed % kRequestMixes.size());
+    cluster.bottleneck = 0.2;
+    cluster.run(1);
+    cluster.offered = 1.3 * cluster.throughput;
+    cluster.run(150);
+    EXPECT_EQ(cluster.throughput, cluster.offered) << seed;
+    EXPECT_EQ(cluster.run(60), 0) << seed;
+  }
+}
+
+TEST(SpreadPlan, ATrickleThatWaitsChangesNothing) {
+  LoadedCluster cluster("abcabc", 1);
+  cluster.bottleneck = 0.02;  // about 200 puts a second
+  EXPECT_EQ(cluster.run(60), 0);
+}
+
+TEST(SpreadPlan, EveningOutGivesNoWorkBackToANodeThatHasWaited) {
+  const LoadedCluster cluster("abc", 1);
+  const Partition& partition = *cluster.state.partitions_of(cluster.table.id).front();
+  const model::NodeId from = preferred_leader_node(partition);
+  const model::NodeId to((from.value % 3) + 1);
+  const auto may_even = [&](double work, bool has_waited) {
+    const ReplicaLoad load{partition.id, partition.range_epoch, false, {.leader_reads = work}};
+    const LoadReports reports{{from, std::make_shared<const LoadReport>(LoadReport{32, 1, {load}})},
+                              {to, std::make_shared<const LoadReport>(LoadReport{.cores = 32, .has_waited = has_waited})}};
+    return LoadMap(cluster.state, reports).may_even_leader(partition, from, to);
+  };
+  EXPECT_TRUE(may_even(0.1, false));
+  EXPECT_FALSE(may_even(0.1, true));
+  EXPECT_TRUE(may_even(0.001, true));
+}
+
 TEST(SpreadPlan, ConsistentReadsSpreadOverTheLeadersOfThreeNodes) {
   LoadedCluster cluster("abc", 1);
   cluster.request = {.leader_reads = 1};

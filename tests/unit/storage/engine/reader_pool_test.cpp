@@ -40,6 +40,26 @@ TEST(ReaderPool, ShortJobsRunWhileLongOnesHoldAllThreads) {
   release.set_value();
 }
 
+TEST(ReaderPool, TimesOnlyTheWaitsOfClientsForASlot) {
+  for (const model::WorkClass work : {model::WorkClass::kPage, model::WorkClass::kBackground}) {
+    std::latch started(1);
+    std::latch released(1);
+    ReaderPool pool(1);
+    ASSERT_TRUE(pool.try_submit([&] {
+      started.count_down();
+      released.wait();
+    }));
+    started.wait();
+    EXPECT_EQ(pool.waited_seconds(), 0);
+    EXPECT_TRUE(pool.try_submit([] {}, {work}));
+    released.count_down();
+    pool.stop();
+    const double waited = pool.waited_seconds();
+    EXPECT_EQ(waited > 0, work == model::WorkClass::kPage);
+    EXPECT_EQ(pool.waited_seconds(), waited);
+  }
+}
+
 // A table whose blocks come from a disk that responds once as many reads wait for it as `gate` counts.
 class GatedTable final : public leveldb::RandomAccessFile {
  public:

@@ -138,6 +138,8 @@ TEST_P(CommitterTest, KeepsTheOrderOfEachReplicaAndWritesAllBeforeItStops) {
         ASSERT_TRUE(committer.try_submit(s));
       }
     }
+    committer.stop();
+    EXPECT_EQ(committer.waited_seconds(), 0) << "no batch was full";
   }
   EXPECT_TRUE(std::is_sorted(seen.begin(), seen.end()));
   ASSERT_FALSE(seen.empty());
@@ -190,6 +192,7 @@ TEST_P(CommitterTest, SaysWhenThereIsRoom) {
   EXPECT_TRUE(room.get_future().get());
   committer.stop();
   EXPECT_EQ(next, log_->state(kB)->last);
+  EXPECT_GT(committer.waited_seconds(), 0);
   // Afterwards: refused with a reason, at once.
   std::string told;
   Submission late{append(kB, {entry(next + 1, 1, "x")}), [&](const Result<void>& r) { told = why(r); }};
