@@ -31,6 +31,7 @@
 #include "cluster/wire/init_messages.h"
 #include "consumers/idle_members.h"
 #include "net/link/mesh.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
@@ -88,6 +89,8 @@ class ClusterView {
   ClusterClock clock;      // the link's thread and the metadata actor
   JobLeases job_leases;    // the backup actor for this node, and the link's thread for its peers
   MetadataGroup metadata;  // group 0's replica
+
+  os::Published<std::string> planner_status;  // the metadata actor, while it leads group 0
 
   consumers::IdleMembers idle_members{idle_member_peers()};  // the threads of triggers
   mutable TickDemand ticks;                                  // whoever waits for the next tick

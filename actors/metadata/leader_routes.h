@@ -9,7 +9,7 @@
 #include "actors/partition/held_replicas.h"
 #include "actors/partition/partition_port.h"
 #include "cluster/metadata/leaders.h"
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/sight.h"
 #include "os/mutex.h"
 
 namespace stator::actors {

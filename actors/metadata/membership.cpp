@@ -10,8 +10,7 @@
 #include "cluster/metadata/condemn_plan.h"
 #include "cluster/metadata/fault_tolerance.h"
 #include "cluster/metadata/move_plan.h"
-#include "cluster/metadata/rebalance.h"
-#include "cluster/metadata/repair_targets.h"
+#include "cluster/metadata/repair_plan.h"
 #include "cluster/metadata/replacement.h"
 
 namespace stator::actors {
@@ -21,27 +20,8 @@ constexpr char kNoMetadataLeader[] = "the cluster's metadata has no leader at th
 
 std::string node_label(model::NodeId node) { return "node " + std::to_string(node.value); }
 
-cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterState& state) {
-  using enum cluster::Impairment;
-  cluster::Sight sight;
-  const int64_t now = steady_millis();
-  const auto others = view.members.health();
-  const auto connections = view.connections.snapshot();
-  for (const auto& [id, node] : state.nodes) {
-    cluster::NodeSight& seen = sight.nodes[id];
-    seen.disk = view.disk_of(id);
-    // A complete report names at least this node.
-    if (const auto* peer = connections->up.get(id)) seen.awaits_report = peer->reaches.empty();
-    seen.verdict = view.verdict_of(id);
-    if (const auto* peer = connections->up.get(id)) seen.vector_memory_bytes = peer->vector_memory_bytes;
-    if (id == view.self()) seen.vector_memory_bytes = view.vector_memory_bytes;
-    seen.clock_astray = seen.verdict.has_any({kClockSkewed, kStorageDamaged, kUnspecified});
-    // A hung disk stores no more than a dead node does, so its replicas are rebuilt elsewhere after the same time.
-    const bool hung = seen.verdict.has(kDiskHung);
-    seen.live = id == view.self() || (others->is_up(id) && !hung);
-    seen.silent_micros = hung ? uint64_t{view.verdicts.report_of(id).hung_seconds} * 1'000'000
-                              : static_cast<uint64_t>(others->silent_for(id, now) * 1'000);
-  }
+cluster::Sight observe_cluster(const ClusterView& view, const cluster::ClusterState& state) {
+  cluster::Sight sight = observe_nodes(view, state);
   view.leaders.see(state, sight);
   sight.loads = view.loads.all();
   sight.split_policy = view.split_policy;
@@ -118,19 +98,6 @@ model::Result<cluster::RegisterNode, cluster::AdministerReply> approve_claim(con
   return registration_of(claims[0]);
 }
 
-// Whether a replica of the node goes, or will go, to a zone with more replicas of its partition than the node's own.
-bool leaves_for_crowded_zone(const cluster::ClusterState& state, const cluster::Sight& sight, model::NodeId node) {
-  return std::ranges::any_of(state.partitions, [&](const auto& entry) {
-    const cluster::Partition& partition = entry.second;
-    const auto from = std::ranges::find(partition.replicas, node, &cluster::ReplicaPlace::node);
-    if (from == partition.replicas.end()) return false;
-    const auto crowd = [&](model::NodeId id) { return replicas_in_zone(state, partition, state.nodes.at(id).zone, &*from); };
-    if (from->leaving) return crowd(partition.replicas.back().node) > crowd(node) + 1;
-    const auto targets = cluster::repair_targets(state, sight, partition, &*from);
-    return !targets.empty() && std::ranges::all_of(targets, [&](model::NodeId to) { return crowd(to) > crowd(node); });
-  });
-}
-
 std::string decommission_progress(const ClusterView& view, const cluster::ClusterState& state, model::NodeId node, size_t left) {
   std::string text = node_label(node) + " holds " + std::to_string(left) + (left == 1 ? " replica" : " replicas");
   const cluster::Sight sight = observe_folders(view, state);
@@ -184,8 +151,32 @@ cluster::JoinReply join_outcome(const cluster::ClusterState& state, const cluste
 
 }  // namespace
 
+cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterState& state) {
+  using enum cluster::Impairment;
+  cluster::Sight sight;
+  const int64_t now = steady_millis();
+  const auto others = view.members.health();
+  const auto connections = view.connections.snapshot();
+  for (const auto& [id, node] : state.nodes) {
+    cluster::NodeSight& seen = sight.nodes[id];
+    seen.disk = view.disk_of(id);
+    // A complete report names at least this node.
+    if (const auto* peer = connections->up.get(id)) seen.awaits_report = peer->reaches.empty();
+    seen.verdict = view.verdict_of(id);
+    if (const auto* peer = connections->up.get(id)) seen.vector_memory_bytes = peer->vector_memory_bytes;
+    if (id == view.self()) seen.vector_memory_bytes = view.vector_memory_bytes;
+    seen.clock_astray = seen.verdict.has_any({kClockSkewed, kStorageDamaged, kUnspecified});
+    // A hung disk stores no more than a dead node does, so its replicas are rebuilt elsewhere after the same time.
+    const bool hung = seen.verdict.has(kDiskHung);
+    seen.live = id == view.self() || (others->is_up(id) && !hung);
+    seen.silent_micros = hung ? uint64_t{view.verdicts.report_of(id).hung_seconds} * 1'000'000
+                              : static_cast<uint64_t>(others->silent_for(id, now) * 1'000);
+  }
+  return sight;
+}
+
 cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state) {
-  cluster::Sight sight = observe_nodes(view, state);
+  cluster::Sight sight = observe_cluster(view, state);
   const auto connections = view.connections.snapshot();
   for (const auto& [id, record] : state.nodes) {
     if (!runs_with_recorded_folder(view, record, connections->up.get(id))) sight.nodes[id].live = false;
@@ -201,20 +192,19 @@ cluster::NodeRecord initial_node_record(const model::NodeIdentity& member) {
   return node;
 }
 
-void rebalance_replicas(const ClusterView& view, const JobStep& step) {
+void rebalance_replicas(ClusterView& view, cluster::Planner& planner, const JobStep& step) {
   const ClusterView::StatePtr state = view.state();
   if (!state || view.handing_over) return;
-  std::vector<cluster::MetadataCommand> commands = cluster::next_steps(*state, observe_nodes(view, *state));
-  step.set_progress(0, commands.size());
-  for (cluster::MetadataCommand& command : commands) {
+  cluster::Plan plan = planner.plan(*state, observe_cluster(view, *state), steady_millis());
+  view.planner_status.set(std::move(plan.status));
+  for (const std::string& reason : plan.reasons) spdlog::info("{}", reason);
+  step.set_progress(0, plan.commands.size());
+  for (cluster::MetadataCommand& command : plan.commands) {
     if (const auto* change = std::get_if<cluster::SetAway>(&command)) {
       spdlog::warn(
           "{} {}", node_label(change->node),
           change->away ? "has been silent for too long: its replicas are rebuilt on other nodes where possible" : "is back");
     }
-    if (const auto* move = std::get_if<cluster::MoveReplica>(&command); move != nullptr && move->keeps_leadership)
-      spdlog::info("a replica of partition {} moves to {}, which has spare CPU time", move->partition.value,
-                   node_label(move->to));
     view.metadata.submit(std::move(command), [step](const api::Result<api::Answer>& result) {
       if (result.ok()) return step.add_progress(1);
       spdlog::debug("a step was not carried out: {}", result.error().message);

@@ -67,7 +67,7 @@ class MetadataState final : public JobOwner {
                .timeout = kRebalanceTimeout,
                .paced = true,
                .unit = "commands",
-               .step = [this](const JobStep& s) { rebalance_replicas(view_, s); }});
+               .step = [this](const JobStep& s) { rebalance_replicas(view_, planner_, s); }});
     every(10, {.kind = "split_check", .paced = true, .unit = "partitions", .step = [this](const JobStep& s) {
                  splits_.check_partitions(s);
                }});
@@ -100,6 +100,7 @@ class MetadataState final : public JobOwner {
   GraphHandover& graphs_;
   MemberKeeper members_;
   const SplitCoordinator splits_;
+  cluster::Planner planner_;
   AutoScaler scaler_;
   std::string missing_leaders_;  // as last logged
 };

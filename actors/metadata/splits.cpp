@@ -8,7 +8,8 @@
 
 #include "actors/partition/split_finder.h"
 #include "actors/runtime/clock.h"
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/sight.h"
 #include "cluster/metadata/vector_placement.h"
 #include "cluster/metadata/whole_collections.h"
 

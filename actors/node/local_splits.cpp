@@ -7,6 +7,7 @@
 
 #include "actors/node/replica_manager.h"
 #include "cluster/metadata/needed_splits.h"
+#include "cluster/metadata/plan_rules.h"
 #include "cluster/metadata/split_plan.h"
 
 namespace stator::actors {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/metadata/membership.h"
 #include "actors/node/copy_admission.h"
 #include "actors/partition/partition_actor.h"
 #include "actors/replica/replica_room.h"
@@ -95,9 +96,10 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
     placement.live = [&view = view_](model::NodeId node) {
       return node == view.self() || (view.connected(node) && !view.verdict_of(node).has(cluster::Impairment::kDiskHung));
     };
-    placement.sound = [&view = view_](model::NodeId node) {
-      const auto disk = view.disk_of(node);
-      return view.verdict_of(node).sound() && (!disk || disk->takes_copies());
+    placement.observe = [&view = view_](const cluster::ClusterState& state, bool with_groups, cluster::Sight& sight) {
+      sight = observe_nodes(view, state);
+      if (with_groups) return view.leaders.see(state, sight);
+      for (auto& [id, node] : sight.nodes) node.awaits_report = false;  // an empty table need not wait for a disk's size
     };
   }
   const auto totals = [&view = view_](model::PartitionId id) { return partition_totals(view, id); };

@@ -12,7 +12,7 @@
 
 #include "api/error.h"
 #include "cluster/log/log_entry.h"
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
 

@@ -1,5 +1,5 @@
-// DiskSpace: how full each node's disk will be once the copies in progress have arrived. Every planner asks it before it moves a
-// replica, and tells it of the moves that it plans. A node that reports no disk has room for everything. Pure.
+// DiskSpace: how full each node's disk will be once the copies in progress have arrived. PlanRules asks it about each copy, and
+// tells it of those that are planned. A node that reports no disk has room for everything. Pure.
 //
 // A disk's *fill* is the size of its replicas, as a share of that size and the space that is still available to them. So other
 // files on the disk only make it smaller.
@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <map>
 
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
 
@@ -30,25 +30,29 @@ uint64_t replica_disk_bytes(const model::PartitionTotals& totals);
 
 class DiskSpace {
  public:
-  // `sight` outlives this.
-  DiskSpace(const ClusterState& state, const Sight& sight);
+  // `sight` outlives this. `has_crowded_zones` says whether some partition has two replicas in one zone.
+  DiskSpace(const ClusterState& state, const Sight& sight, bool has_crowded_zones);
 
-  // Whether a copy of the partition leaves the node room for writes.
-  bool fits(model::PartitionId partition, model::NodeId to) const;
-  // Whether it fits, and evening out the disks would not undo the move. `from` may be none.
-  bool keeps_balance(model::PartitionId partition, model::NodeId from, model::NodeId to) const;
-  // Counts a planned move. The space on `from` is not available before its node reports it as free.
-  void add_move(model::PartitionId partition, model::NodeId from, model::NodeId to);
+  // The size of one replica, or zero if the partition has no leader.
+  double bytes_of(model::PartitionId partition) const;
+  // The size of the node's replicas, except for those that are moving away.
+  double stored_bytes(model::NodeId node) const;
+  // Whether a copy of this size leaves the node room for writes.
+  bool fits(double bytes, model::NodeId to) const;
+  // The space that the node lacks for the copies in progress and for a further one of this size.
+  uint64_t missing_bytes(model::NodeId node, double bytes = 0) const;
+  // By how much the node's fill would exceed the mean and kDiskFillSlack, with so many more bytes. Zero if it would not.
+  double overfill(model::NodeId node, double bytes = 0) const;
+  // By how much a move lowers the score's term for disks. A gain that is not worth a move counts as zero.
+  double gain(double bytes, model::NodeId from, model::NodeId to) const;
 
-  // By how much a move lowers the fill of the fuller of the two disks. Zero unless `from` is too full and the move is worthwhile.
-  double relief(model::PartitionId partition, model::NodeId from, model::NodeId to) const;
-  bool is_too_full(model::NodeId node) const;
-  // The space that the node lacks for the copies in progress and, unless it is none, for one of `partition`.
-  uint64_t missing_bytes(model::NodeId node, model::PartitionId partition = {}) const;
+  // Counts a planned move. `from` may be none. Its space is not available before its node reports it as free.
+  void add_move(double bytes, model::NodeId from, model::NodeId to);
 
  private:
   // Sizes are in bytes.
   struct Disk {
+    bool reported = false;  // otherwise only `staying` is known
     double size = 0;
     double available = 0;     // negative if less than the reserve will be free
     double staying = 0;       // the replicas that are not moving away
@@ -61,8 +65,7 @@ class DiskSpace {
     double fill(double added = 0) const { return (staying + added) / capacity; }
   };
 
-  void set_mean_fills(const ClusterState& state);
-  double bytes_of(model::PartitionId partition) const;
+  void set_mean_fills(const ClusterState& state, bool has_crowded_zones);
   const Disk* find(model::NodeId node) const;
 
   const Sight& sight_;

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
 

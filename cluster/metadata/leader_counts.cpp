@@ -1,5 +1,6 @@
 // A breadth-first search for chains in which each node passes one of its leaderships to the next.
 #include "cluster/metadata/leader_counts.h"
+#include "cluster/metadata/placement.h"
 
 #include <algorithm>
 #include <deque>
@@ -9,12 +10,12 @@
 namespace stator::cluster {
 namespace {
 
-struct LeaderPass {
-  const Partition* partition = nullptr;
-  const ReplicaPlace* to = nullptr;
-  model::NodeId from;
-};
-using LeaderPasses = std::map<model::NodeId, LeaderPass>;  // by the receiver
+// With a smaller difference between two nodes, the leadership would come back.
+constexpr size_t kUnevenMin = 2;
+// The leaderships that one plan moves, unless the cluster has many nodes.
+constexpr size_t kLeaderStepsMax = 16;
+
+using LeaderPasses = std::map<model::NodeId, PlanStep>;  // by the receiver
 using PartitionsByLeader = std::multimap<model::NodeId, const Partition*>;
 
 // A node's partitions are in the order of what a new leader has to load, so that the cheapest one moves.
@@ -30,18 +31,15 @@ PartitionsByLeader partitions_by_leader(const ClusterState& state, const VectorL
 }
 
 // Returns the last pass of the shortest chain from `source` to each node that has one.
-LeaderPasses find_leader_passes(model::NodeId source, const PartitionsByLeader& led,
-                                const std::map<model::NodeId, size_t>& counts, const VectorLoads& vectors, const LoadMap& loads,
-                                bool with_vectors) {
+LeaderPasses find_leader_passes(model::NodeId source, const PartitionsByLeader& led, const PlanRules& rules, bool with_vectors) {
   LeaderPasses passes{{source, {}}};
   for (std::deque<model::NodeId> next{source}; !next.empty(); next.pop_front()) {
     for (auto [one, end] = led.equal_range(next.front()); one != end; ++one) {
-      if (!with_vectors && vectors.bytes_of(one->second->id) != 0) break;
+      if (!with_vectors && rules.vectors().bytes_of(one->second->id) != 0) break;
       for (const ReplicaPlace& place : one->second->replicas) {
-        if (place.learner || passes.contains(place.node) || !counts.contains(place.node)) continue;
-        if (!vectors.has_room(place.node, one->second->id) || !loads.may_even_leader(*one->second, one->first, place.node))
-          continue;
-        passes[place.node] = {one->second, &place, one->first};
+        const PlanStep step{PlanStep::Kind::kLead, Purpose::kEvenness, one->second, place.node};
+        if (passes.contains(place.node) || rules.objection_to(step) != Objection::kNone) continue;
+        passes[place.node] = step;
         next.push_back(place.node);
       }
     }
@@ -51,37 +49,36 @@ LeaderPasses find_leader_passes(model::NodeId source, const PartitionsByLeader& 
 
 }  // namespace
 
-std::vector<PreferLeader> even_leader_counts(const ClusterState& state, std::map<model::NodeId, size_t> counts,
-                                             VectorLoads vectors, const LoadMap& loads, size_t steps_max) {
+void even_leader_counts(PlanRules& rules) {
+  std::map<model::NodeId, size_t> counts = leaders_by_node(rules.state().partitions);
   std::vector<std::pair<size_t, model::NodeId>> sources;
-  sources.reserve(counts.size());
-  for (const auto& [id, count] : counts) sources.emplace_back(count, id);
+  for (const auto& [id, node] : rules.nodes()) {
+    if (rules.may_lead(id)) sources.emplace_back(counts[id], id);
+  }
   std::ranges::sort(sources, std::greater());
-  std::vector<PreferLeader> steps;
+  const size_t steps_max = std::max(kLeaderStepsMax, 2 * sources.size());
+  size_t steps = 0;
   PartitionsByLeader led;
   for (const auto& [most, source] : sources) {
     if (most < sources.back().first + kUnevenMin) break;
-    if (led.empty() && steps.empty()) led = partitions_by_leader(state, vectors);
+    if (led.empty()) led = partitions_by_leader(rules.state(), rules.vectors());
     LeaderPasses passes;
     model::NodeId target;
-    for (const bool with_vectors : {false, true}) {  // a longer chain is cheaper than loading a vector index
-      passes = find_leader_passes(source, led, counts, vectors, loads, with_vectors);
+    for (const bool with_vectors : {false, true}) {  // a longer chain, or a wait, is cheaper than loading a vector index
+      passes = find_leader_passes(source, led, rules, with_vectors);
       target = std::ranges::min_element(passes, {}, [&](const auto& pass) { return counts.at(pass.first); })->first;
-      if (most >= counts.at(target) + kUnevenMin) break;
+      if (most >= counts.at(target) + kUnevenMin || rules.has_active_moves()) break;
     }
     if (most < counts.at(target) + kUnevenMin) continue;
-    std::vector<LeaderPass> chain;
-    for (model::NodeId at = target; at != source; at = passes.at(at).from) chain.push_back(passes.at(at));
-    if (!steps.empty() && (steps.size() + chain.size() > steps_max || most + 1 < sources.front().first)) break;
-    for (const LeaderPass& pass : chain) {
-      steps.push_back({pass.partition->id, pass.to->id});
-      vectors.add(pass.to->node, pass.partition->id);
-      std::erase_if(led, [&pass](const auto& one) { return one.second == pass.partition; });
-    }
+    std::vector<PlanStep> chain;
+    for (model::NodeId at = target; at != source; at = preferred_leader_node(*chain.back().partition))
+      chain.push_back(passes.at(at));
+    if (steps != 0 && (steps + chain.size() > steps_max || most + 1 < sources.front().first)) break;
+    for (const PlanStep& step : chain) rules.accept(step);
+    steps += chain.size();
     --counts[source];
     ++counts[target];
   }
-  return steps;
 }
 
 }  // namespace stator::cluster

@@ -13,6 +13,7 @@
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/metadata_plan.h"
 #include "cluster/metadata/new_tables.h"
+#include "cluster/metadata/sight.h"
 #include "cluster/metadata/state_view.h"
 #include "cluster/metadata/version_gate.h"
 #include "model/assert.h"
@@ -214,30 +215,24 @@ raft::Index MetadataMachine::newest_read(const Command&) const { return proposed
 
 void MetadataMachine::evaluated(const Command&) {}
 
-// The record and the partitions of a table that has its id.
-void MetadataMachine::place(const model::Table& table, Placing& placing) const {
+// The record and the partitions of a table that has its id. `base` is the table itself, or the one whose index it holds.
+void MetadataMachine::place(const model::Table& table, const model::Table& base, Placing& placing) const {
   placing.changes.push_back(put(table));
-
-  std::vector<CandidateNode> nodes;
-  auto live = [&](model::NodeId node) { return !placement_.live || placement_.live(node); };
-  for (const auto& [id, node] : proposed_->nodes) {
-    if (node.phase == NodePhase::kMember) nodes.push_back({id, node.zone, live(id), !placement_.sound || placement_.sound(id)});
+  ClusterState state = *proposed_;
+  state.partitions = placing.partitions;
+  const uint64_t expected_bytes = expected_table_bytes(StateView(state, counts_, 0), base);
+  Sight sight;
+  if (placement_.observe) placement_.observe(state, expected_bytes != 0, sight);
+  if (state.nodes.empty()) {
+    for (const model::NodeId id : placement_.nodes) state.nodes[id].id = id;
   }
-  if (nodes.empty()) {
-    for (model::NodeId id : placement_.nodes) nodes.push_back({id, {}, live(id)});
-  }
+  for (const auto& [id, node] : state.nodes) sight.nodes[id].live = !placement_.live || placement_.live(id);
   // One, if nobody asks for more: several take twice the work for the same writes, and a busy partition splits by itself.
   const uint32_t count = table.journal ? 1 : std::max(placement_.partitions_per_table, 1u);
-  std::vector<PlannedPartition> planned = place_partitions(nodes, placing.partitions.loads(), count);
-  for (uint32_t i = 0; i < count; ++i) {
-    Partition partition;
-    partition.id = model::PartitionId(placing.next.partition++);
+  uint32_t segment = 0;
+  for (Partition& partition : place_partitions(state, sight, count, expected_bytes, placing.next)) {
     partition.table = table.id;
-    partition.range = model::segment_range(i, count);
-    for (model::NodeId node : planned[i].nodes) {
-      partition.replicas.push_back({model::ReplicaId(placing.next.replica++), node});
-      if (node == planned[i].first_leader) partition.first_leader = partition.replicas.back().id;
-    }
+    partition.range = model::segment_range(segment++, count);
     placing.partitions.put(partition);
     placing.changes.push_back(put(std::move(partition)));
   }
@@ -300,7 +295,7 @@ void MetadataMachine::follow_journal(model::Table& table, model::Stamp stamp, Pl
   journal.attribute_definitions = {journal.key.partition_key};
   journal.billing_mode = model::BillingMode::kPayPerRequest;
   journal.journal = true;
-  place(journal, placing);
+  place(journal, journal, placing);
 }
 
 void MetadataMachine::create(model::Table& table, model::Stamp stamp, Placing& placing) const {
@@ -323,8 +318,8 @@ void MetadataMachine::create(model::Table& table, model::Stamp stamp, Placing& p
   }
   const std::vector<model::Table> index_tables = new_index_tables(table, placing);
   follow_journal(table, stamp, placing);
-  place(table, placing);
-  for (const model::Table& index : index_tables) place(index, placing);
+  place(table, table, placing);
+  for (const model::Table& index : index_tables) place(index, table, placing);
 }
 
 // Indexes that were asked for get their tables, indexes that are to go are gone with theirs, and one whose last partition has
@@ -351,7 +346,7 @@ void MetadataMachine::update(model::Table& table, model::Stamp stamp, Placing& p
   if (table.status == model::TableStatus::kUpdating && !allocating) table.status = model::TableStatus::kActive;
   ++table.schema_version;
   placing.changes.push_back(put(table));
-  for (const model::Table& index : index_tables) place(index, placing);
+  for (const model::Table& index : index_tables) place(index, table, placing);
 }
 
 void MetadataMachine::change_tables(api::Effects& effects, model::Stamp stamp,

@@ -26,7 +26,8 @@ struct Placement {
   uint32_t partitions_per_table = 0;  // of a new table; 0: one
   LiveNodes live;
   uint64_t stream_retention_micros = model::kStreamRetentionMicros;  // a table whose streams can be read stays for them
-  LiveNodes sound = {};  // those that are not impaired (cluster/wire/verdict.h)
+  // The nodes' health and disks, and on request the groups, which takes time. Empty: all nodes are sound and have room.
+  std::function<void(const ClusterState&, bool with_groups, Sight&)> observe = {};
   bool spaces_ttl_changes = true;  // see api::TableView
 };
 
@@ -89,7 +90,7 @@ class MetadataMachine final : public StateMachine {
   void follow_journal(model::Table& table, model::Stamp stamp, Placing& placing) const;
   void create(model::Table& table, model::Stamp stamp, Placing& placing) const;
   void update(model::Table& table, model::Stamp stamp, Placing& placing) const;
-  void place(const model::Table& table, Placing& placing) const;
+  void place(const model::Table& table, const model::Table& base, Placing& placing) const;
   void drop(const model::Table& table, Placing& placing) const;
   void hide(model::Table table, model::Stamp stamp, Placing& placing) const;
   static std::vector<model::Table> new_index_tables(model::Table& table, Placing& placing);

@@ -100,8 +100,7 @@ Changes plan(const ClusterState& state, const SetAway& command) {
   if (!node || node->phase != before) return nothing();
   NodeRecord changed = *node;
   changed.phase = command.away ? NodePhase::kAway : NodePhase::kMember;
-  const size_t rest = remaining(state, command.node, {}).nodes;
-  if (command.away && rest < nodes_needed(state, rest + 1)) return nothing();
+  if (command.away && !has_spare_node(state, command.node)) return nothing();
   return std::vector<MetadataChange>{put(std::move(changed))};
 }
 
@@ -220,6 +219,11 @@ model::DocumentChange set_moves_paused(bool paused) {
 }
 
 bool moves_paused(const ClusterState& state) { return state.documents.find(set_moves_paused(true).id) != nullptr; }
+
+bool has_spare_node(const ClusterState& state, model::NodeId without) {
+  const size_t rest = remaining(state, without, {}).nodes;
+  return rest >= nodes_needed(state, rest + 1);
+}
 
 size_t left_on(const ClusterState& state, model::NodeId node) {
   size_t left = 0;

@@ -34,4 +34,7 @@ size_t left_on(const ClusterState& state, model::NodeId node);
 api::Result<std::vector<MetadataChange>> plan_move(const ClusterState& state, const MetadataCommand& command,
                                                    const LiveNodes& live);
 
+// Whether the other nodes are enough to hold all replicas of each partition.
+bool has_spare_node(const ClusterState& state, model::NodeId without);
+
 }  // namespace stator::cluster

@@ -6,7 +6,7 @@
 
 #include "cluster/log/metadata_command.h"
 #include "cluster/metadata/load_map.h"
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
 

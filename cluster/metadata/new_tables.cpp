@@ -7,7 +7,9 @@
 #include <cstdio>
 
 #include "api/internal/load_steps.h"
+#include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/load_state.h"
+#include "cluster/metadata/disk_space.h"
 #include "model/byte_order.h"
 #include "model/index.h"
 
@@ -27,6 +29,23 @@ std::string new_table_uuid(const std::string& cluster_id, const model::Table& ta
   if (!table.restore || !api::is_loaded_by_client(table)) return uuid;
   const std::string source = api::source_digits(*table.restore);
   return uuid.substr(0, uuid.size() - source.size()) + source;
+}
+
+uint64_t expected_table_bytes(const api::TableView& tables, const model::Table& base) {
+  constexpr uint64_t kSmallBytes = 1'000'000;
+  constexpr uint64_t kUnknownSourceBytes = 1'000'000'000;  // enough to steer an import away from a small disk
+  model::PartitionTotals totals;
+  if (!base.restore) {
+    totals.items = tables.counts(base);
+  } else if (const auto backup = api::find_backup(tables, base.restore->backup)) {
+    totals.items = backup->counts;
+  } else if (const model::Table* source = tables.find(base.restore->table)) {
+    totals.items = tables.counts(*source);
+  } else {
+    return kUnknownSourceBytes;
+  }
+  const uint64_t bytes = replica_disk_bytes(totals);
+  return bytes < kSmallBytes ? 0 : bytes;
 }
 
 model::Table index_table(const model::Table& base, const model::GlobalIndex& index) {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
 

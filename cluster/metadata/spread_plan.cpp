@@ -9,7 +9,6 @@
 #include "cluster/load/load_cuts.h"
 #include "cluster/log/log_entry.h"
 #include "cluster/metadata/needed_splits.h"
-#include "model/assert.h"
 
 namespace stator::cluster {
 namespace {
@@ -33,23 +32,45 @@ struct Relief {
   double fair_work_per_core = 0;            // the mean of the source and of all nodes that could take the work, busy ones too
 };
 
+bool may_split_for_load(const ClusterState& state, const Sight& sight, const Partition& partition) {
+  const model::Table* table = state.find(partition.table);
+  if (!sight.split_policy.automatic || state.active_version < kSplitFormatVersion || table == nullptr || table->journal)
+    return false;
+  return is_within_split_bound(state, partition, sight.group(partition.id), kLoadPartitionsPerNode * state.nodes.size());
+}
+
 class Spreader {
  public:
-  Spreader(const LoadMap& loads, const SpreadRules& rules) : loads_(loads), rules_(rules) {
-    for (const auto& [id, node] : loads.nodes()) by_load_.push_back(id);
+  explicit Spreader(PlanRules& rules) : loads_(rules.loads()), rules_(rules) {
+    for (const auto& [id, node] : loads_.nodes()) by_load_.push_back(id);
     std::ranges::stable_sort(by_load_, {}, [this](model::NodeId id) { return node(id).work_per_core(); });
   }
 
-  std::vector<MetadataCommand> plan() {
+  void plan() {
     for (auto id = by_load_.rbegin(); id != by_load_.rend(); ++id) {
       if (is_available(*id) && node(*id).is_busy()) relieve(*id);
     }
-    return std::move(steps_);
   }
 
  private:
   const NodeWork& node(model::NodeId id) const { return loads_.nodes().at(id); }
   bool is_available(model::NodeId id) const { return !node(id).provisional && !changed_.contains(id); }
+  bool is_ready(const Relief& relief) const {
+    return rules_.objection_to_change(*relief.of->partition, Purpose::kLoad) == Objection::kNone;
+  }
+
+  static PlanStep step_for(const Relief& relief, model::NodeId to) {
+    return {relief.replica != nullptr ? PlanStep::Kind::kCopy : PlanStep::Kind::kLead, Purpose::kLoad, relief.of->partition, to,
+            relief.replica};
+  }
+
+  // Whether the step is allowed now, or will be once the partition's current change has finished.
+  bool is_possible(const PlanStep& step) {
+    using enum Objection;
+    const Objection objection = rules_.objection_to(step);
+    if (objection == kNoRoom || objection == kPaused || objection == kReplicaDown) rules_.note_wait(step, objection);
+    return objection == kNone || ((objection == kChanging || objection == kNoLeader) && !rules_.is_stalled(*step.partition));
+  }
 
   void relieve(model::NodeId id) {
     const NodeWork& source = node(id);
@@ -63,7 +84,7 @@ class Spreader {
     std::pair<bool, double> best_rank;  // that data is copied, and the work per core of the busier of the two nodes afterwards
     for (const Relief& relief : reliefs) {
       const double after = node(relief.targets.front()).work_per_core(relief.work);
-      if (after > kTargetShareAfter * source.work_per_core() || !rules_.is_ready(*relief.of->partition)) continue;
+      if (after > kTargetShareAfter * source.work_per_core() || !is_ready(relief)) continue;
       const std::pair rank(relief.replica != nullptr, std::max(after, source.work_per_core(-relief.work)));
       if (best != nullptr && rank >= best_rank) continue;
       best = &relief;
@@ -71,13 +92,13 @@ class Spreader {
     }
     if (best != nullptr) return move(*best);
     // Partitions that are being moved may offer a relief afterwards.
-    if (!std::ranges::all_of(reliefs, [this](const Relief& relief) { return rules_.is_ready(*relief.of->partition); })) return;
+    if (!std::ranges::all_of(reliefs, [this](const Relief& relief) { return is_ready(relief); })) return;
     for (const Relief& relief : reliefs) {
       if (relief.work >= source.work / 4 && split(source, relief)) return;
     }
   }
 
-  std::vector<Relief> reliefs_of(model::NodeId id) const {
+  std::vector<Relief> reliefs_of(model::NodeId id) {
     const NodeWork& source = node(id);
     const auto is_spare = [&](model::NodeId to) {
       return is_available(to) && node(to).saturation() <= source.saturation() - kSpareSaturationMin &&
@@ -87,13 +108,10 @@ class Spreader {
     std::vector<Relief> reliefs;
     const auto add = [&](Relief relief) {
       if (!source.is_significant(relief.work)) return;
-      const Partition& partition = *relief.of->partition;
       double work = source.work;
       double cores = source.cores;
       for (const model::NodeId to : by_load_) {
-        if (to == id) continue;
-        if (relief.replica != nullptr ? !rules_.may_move(partition, *relief.replica, to) : !rules_.may_lead(partition, to))
-          continue;
+        if (to == id || !is_possible(step_for(relief, to))) continue;
         work += node(to).work;
         cores += node(to).cores;
         if (is_spare(to)) relief.targets.push_back(to);
@@ -102,19 +120,13 @@ class Spreader {
       if (!relief.targets.empty()) reliefs.push_back(std::move(relief));
     };
     for (const PartitionWork* one : source.partitions) {
-      const ReplicaPlace& place = place_of(*one->partition, id);
+      const ReplicaPlace& place = *replica_on(*one->partition, id);
       const bool is_leader = place.id == one->partition->first_leader;
       if (is_leader) add({one, nullptr, one->of_leader});
       // The leadership follows the replica, since the other replicas' nodes may be just as busy.
       add({one, &place, one->of_replica + (is_leader ? one->of_leader : 0)});
     }
     return reliefs;
-  }
-
-  static const ReplicaPlace& place_of(const Partition& partition, model::NodeId node) {
-    const auto place = std::ranges::find(partition.replicas, node, &ReplicaPlace::node);
-    STATOR_ASSERT(place != partition.replicas.end(), "the node has a replica of the partition");
-    return *place;
   }
 
   // How many nodes' fair shares the work would fill.
@@ -124,14 +136,15 @@ class Spreader {
 
   bool split(const NodeWork& source, const Relief& relief) {
     const Partition& partition = *relief.of->partition;
-    if (!relief.of->can_split() || !rules_.is_ready(partition) || !rules_.may_split(partition)) return false;
+    if (!relief.of->can_split() || !may_split_for_load(rules_.state(), rules_.sight(), partition)) return false;
     const NodeWork& target = node(relief.targets.front());
     if (target.work_per_core() > kTargetShareForSplit * source.work_per_core()) return false;
     // Otherwise the target is only idle until a busier node has given it work.
     if (relief.fair_work_per_core > kFairShareForSplit * source.work_per_core()) return false;
     const double pieces = std::max(pieces_of(source, relief), 2.0);
     if (target.work_per_core(relief.work / pieces) > kTargetShareAfter * source.work_per_core()) return false;
-    steps_.emplace_back(SplitPartition{partition.id, closest_cut(relief.of->busiest->cuts, std::floor(pieces / 2) / pieces).at});
+    const std::string& at = closest_cut(relief.of->busiest->cuts, std::floor(pieces / 2) / pieces).at;
+    if (!rules_.propose({PlanStep::Kind::kSplit, Purpose::kLoad, &partition, {}, nullptr, at})) return false;
     mark_changed(partition);
     return true;
   }
@@ -139,11 +152,7 @@ class Spreader {
   void move(const Relief& relief) {
     const Partition& partition = *relief.of->partition;
     const model::NodeId to = relief.targets.front();
-    if (relief.replica == nullptr) {
-      steps_.emplace_back(PreferLeader{partition.id, place_of(partition, to).id});
-    } else {
-      steps_.emplace_back(MoveReplica{partition.id, relief.replica->id, to, /*keeps_leadership=*/true});
-    }
+    rules_.accept(step_for(relief, to));
     mark_changed(partition);
     changed_.insert(to);
   }
@@ -153,21 +162,13 @@ class Spreader {
   }
 
   const LoadMap& loads_;
-  const SpreadRules& rules_;
+  PlanRules& rules_;
   std::vector<model::NodeId> by_load_;  // the least loaded first
   std::set<model::NodeId> changed_;     // nodes whose work the steps so far may change
-  std::vector<MetadataCommand> steps_;
 };
 
 }  // namespace
 
-bool may_split_for_load(const ClusterState& state, const Sight& sight, const Partition& partition) {
-  const model::Table* table = state.find(partition.table);
-  if (!sight.split_policy.automatic || state.active_version < kSplitFormatVersion || table == nullptr || table->journal)
-    return false;
-  return is_within_split_bound(state, partition, sight.group(partition.id), kLoadPartitionsPerNode * state.nodes.size());
-}
-
-std::vector<MetadataCommand> spread_load(const LoadMap& loads, const SpreadRules& rules) { return Spreader(loads, rules).plan(); }
+void spread_load(PlanRules& rules) { Spreader(rules).plan(); }
 
 }  // namespace stator::cluster

@@ -3,28 +3,11 @@
 // than its source had, so under a steady load the plan comes to rest. Pure.
 #pragma once
 
-#include <functional>
-#include <vector>
-
-#include "cluster/log/metadata_command.h"
-#include "cluster/metadata/load_map.h"
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/plan_rules.h"
 
 namespace stator::cluster {
 
-// What the rest of the planner allows (rebalance.h).
-struct SpreadRules {
-  // Nothing is under way in the partition.
-  std::function<bool(const Partition&)> is_ready;
-  std::function<bool(const Partition&, model::NodeId to)> may_lead;
-  std::function<bool(const Partition&, const ReplicaPlace& from, model::NodeId to)> may_move;
-  std::function<bool(const Partition&)> may_split;
-};
-
-// REQUIRES: the partition's leader has reported.
-bool may_split_for_load(const ClusterState& state, const Sight& sight, const Partition& partition);
-
-// Returns commands that involve each node and each partition in one change at most.
-std::vector<MetadataCommand> spread_load(const LoadMap& loads, const SpreadRules& rules);
+// Adds steps to `rules` that involve each node and each partition in one change at most.
+void spread_load(PlanRules& rules);
 
 }  // namespace stator::cluster

@@ -6,7 +6,7 @@
 #include <map>
 
 #include "cluster/metadata/cluster_state.h"
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
 

@@ -35,6 +35,13 @@ std::vector<JobView> jobs_of(const std::vector<NodeView>& nodes) {
   return jobs;
 }
 
+std::string planner_status_of(const std::vector<NodeView>& nodes) {
+  for (const NodeView& node : nodes) {
+    if (node.answer && !node.cut_off && !node.answer->planner.empty()) return node.answer->planner;
+  }
+  return {};
+}
+
 const NodeAnswer* best_answer(const std::vector<NodeView>& nodes) {
   const NodeAnswer* best = nullptr;
   for (const NodeView& node : nodes) {
@@ -310,6 +317,7 @@ std::string to_json(const ClusterView& view) {
   if (const auto notices = find_notices(view); !notices.empty()) out.key("notices").raw(net::problems_json(notices));
   if (view.tolerance) net::write_tolerance(*view.tolerance, out);
   if (view.minority_view) out.key("minority_view").boolean(true);
+  if (const std::string planner = planner_status_of(view.nodes); !planner.empty()) out.key("planner").string(planner);
   write_job_views(jobs_of(view.nodes), out);
   write_region_view(view.region, out);
   out.key("cluster_id").string(view.cluster_id);
@@ -348,6 +356,7 @@ std::string to_text(const ClusterView& view) {
           (std::ranges::all_of(view.tables, is_lag_known) ? number_with_noun(lag, "entry", "entries") : "unknown") + "\n";
   text += space_lines(view.space);
   if (view.tolerance) text += "can lose  " + view.tolerance->can_lose + "\n";
+  if (const std::string planner = planner_status_of(view.nodes); !planner.empty()) text += "planner   " + planner + "\n";
   text += problems_text(view, problems);
   for (const monitoring::Problem& notice : find_notices(view)) text += "notice    " + notice.text + "\n";
   if (rows.size() > 1) text += "\n" + columns(rows);

@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <random>
 
-#include "cluster/metadata/placement.h"
-
 namespace stator::cluster {
 namespace {
 
@@ -138,15 +136,6 @@ TEST(HealthJudge, ReportsSurviveTheWire) {
   EXPECT_EQ(decode_late_requests(encode_late_requests({3, 70})).value(), (model::LateRequests{3, 70}));
   EXPECT_FALSE(decode_late_requests("no message").ok());
   EXPECT_EQ(Verdict::from_bits(1U << 31U), Verdict{Impairment::kUnspecified});
-}
-
-TEST(HealthJudge, NewTablesAvoidImpairedNodesButKeepTheirZones) {
-  const model::NodeId one(1), two(2), three(3), four(4);
-  const std::vector<CandidateNode> nodes{{one, "a", true, false}, {two, "b", true, false}, {three, "c"}, {four, "a"}};
-  for (const PlannedPartition& partition : place_partitions(nodes, {}, 6)) {
-    EXPECT_EQ(partition.nodes, (std::vector{two, three, four}));
-    EXPECT_NE(partition.first_leader, two);
-  }
 }
 
 }  // namespace

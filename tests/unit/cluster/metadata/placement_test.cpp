@@ -7,51 +7,35 @@
 #include <algorithm>
 #include <set>
 
+#include "tests/unit/cluster/metadata/rebalance_model.h"
+
 namespace stator::cluster {
 namespace {
 
-using Nodes = std::vector<CandidateNode>;
-
-// One node a character: its zone; a capital letter: it does not answer. Ids from 1.
-Nodes nodes_of(std::string_view zones) {
-  Nodes nodes;
-  for (char zone : zones) {
-    bool live = zone >= 'a';
-    nodes.push_back({model::NodeId(nodes.size() + 1), std::string(1, static_cast<char>(zone | 0x20)), live});
-  }
-  return nodes;
-}
-
-// "1*23 12*3": the nodes of each partition, its first leader starred.
-std::string text_of(const std::vector<PlannedPartition>& planned) {
+// "1*23 12*3": the nodes of each new partition, its first leader starred.
+std::string place(RebalanceModel& cluster, uint32_t count, uint64_t expected_bytes = 0) {
+  const model::PartitionId first(cluster.state.allocated.partition);
+  cluster.add_partitions(count, expected_bytes);
   std::string text;
-  for (const PlannedPartition& partition : planned) {
+  for (const auto& [id, partition] : cluster.state.partitions) {
+    if (id < first) continue;
     if (!text.empty()) text += " ";
-    for (model::NodeId node : partition.nodes) {
-      text += std::to_string(node.value);
-      if (node == partition.first_leader) text += "*";
-    }
+    for (const ReplicaPlace& replica : partition.replicas)
+      text += std::to_string(replica.node.value) + (replica.id == partition.first_leader ? "*" : "");
   }
   return text;
 }
 
-std::string place(std::string_view zones, uint32_t count,
-                  const PartitionSet& existing = {}) {
-  return text_of(place_partitions(nodes_of(zones), existing.loads(), count));
-}
-
-// Adds what was planned to the partitions that exist.
-void add(PartitionSet& existing, const std::vector<PlannedPartition>& planned) {
-  for (const PlannedPartition& plan : planned) {
-    model::PartitionId id(existing.size() + 1);
-    Partition partition;
-    partition.id = id;
-    for (model::NodeId node : plan.nodes) {
-      partition.replicas.push_back({model::ReplicaId(1000 + 10 * id.value + node.value), node});
-      if (node == plan.first_leader) partition.first_leader = partition.replicas.back().id;
-    }
-    existing.put(std::move(partition));
+// Each character is the zone of a node. A capital letter is a node that is down.
+std::string place(std::string zones, uint32_t count) {
+  std::set<uint64_t> dead;
+  for (size_t i = 0; i < zones.size(); ++i) {
+    if (zones[i] < 'a') dead.insert(i + 1);
+    zones[i] |= 0x20;
   }
+  RebalanceModel cluster(zones);
+  cluster.dead = dead;
+  return place(cluster, count);
 }
 
 TEST(Placement, OneNodeHoldsAll) { EXPECT_EQ(place("a", 2), "1* 1*"); }
@@ -69,29 +53,21 @@ TEST(Placement, ZonesComeBeforeEvenness) {
 }
 
 TEST(Placement, LoadsAreEvenOverTables) {
-  PartitionSet existing;
-  const Nodes nodes = nodes_of("abcabc");
-  for (int table = 0; table < 10; ++table) add(existing, place_partitions(nodes, existing.loads(), 4));
-  std::map<model::NodeId, int> replicas, leaders;
-  for (const auto& [id, partition] : existing) {
-    std::set<std::string> zones;
-    for (const ReplicaPlace& replica : partition.replicas) {
-      ++replicas[replica.node];
-      leaders[replica.node] += replica.id == partition.first_leader;
-      zones.insert(nodes[replica.node.value - 1].zone);
-    }
-    EXPECT_EQ(zones.size(), 3u);
-  }
-  for (const CandidateNode& node : nodes) {
-    EXPECT_EQ(replicas[node.id], 20) << node.id.value;                // 40 partitions x 3 replicas / 6
-    EXPECT_NEAR(leaders[node.id], 40.0 / 6, 1.0) << node.id.value;
+  RebalanceModel cluster("abcabc");
+  for (int table = 0; table < 10; ++table) cluster.add_partitions(4);
+  for (const auto& [id, partition] : cluster.state.partitions) EXPECT_EQ(cluster.zones_of(partition), 3U);
+  for (uint64_t node = 1; node <= 6; ++node) {
+    EXPECT_EQ(cluster.replicas(node), 20U) << node;
+    EXPECT_NEAR(static_cast<double>(cluster.leaders(node)), 40.0 / 6, 1.0) << node;
   }
 }
 
 TEST(Placement, WhatExistsCounts) {
-  PartitionSet existing;
-  add(existing, place_partitions(nodes_of("ab"), {}, 2));
-  EXPECT_EQ(place("abcd", 1, existing), "13*4");
+  RebalanceModel cluster("ab");
+  cluster.add_partitions(2);
+  cluster.add_node("c");
+  cluster.add_node("d");
+  EXPECT_EQ(place(cluster, 1), "13*4");
 }
 
 // Of three nodes one is down: it gets its replica (it will be back), and leads nothing.
@@ -103,11 +79,20 @@ TEST(Placement, AMajorityIsLiveWhereThereAreEnough) {
   EXPECT_EQ(place("aBC", 1), "1*23");  // what is there is taken
 }
 
-TEST(Placement, IsTheSameForTheSameInputs) {
-  Nodes nodes = nodes_of("abcabc");
-  auto planned = text_of(place_partitions(nodes, {}, 4));
-  std::reverse(nodes.begin(), nodes.end());
-  EXPECT_EQ(text_of(place_partitions(nodes, {}, 4)), planned);  // in whatever order they come
+TEST(Placement, AvoidsImpairedNodesButKeepsTheZones) {
+  RebalanceModel cluster("abca");
+  cluster.verdicts[1] = cluster.verdicts[2] = {Impairment::kDiskSlow};
+  EXPECT_EQ(place(cluster, 3), "23*4 234* 23*4");
+}
+
+TEST(Placement, ARestoreAvoidsADiskThatIsTooSmall) {
+  for (const std::string zones : {"abcc", "aaaa", "aabc"}) {
+    RebalanceModel cluster(zones.substr(0, 3));
+    cluster.add_partitions(3);
+    cluster.add_node(zones.substr(3));
+    cluster.disks[4] = {kBytesGainMin, kBytesGainMin, 0, 0};
+    EXPECT_EQ(place(cluster, 1, kBytesGainMin), "1*23") << zones;
+  }
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "cluster/metadata/metadata_plan.h"
 #include "cluster/metadata/move_plan.h"
+#include "cluster/metadata/plan_rules.h"
 #include "cluster/metadata/rebalance.h"
 #include "raft/membership.h"
 
@@ -35,16 +36,11 @@ class RebalanceModel {
     return node;
   }
   void add_node(const std::string& zone) { submit(RegisterNode{node_of(zone)}); }
-  void add_partitions(uint32_t count) {
-    std::vector<CandidateNode> nodes;
-    for (const auto& [id, node] : state.nodes) nodes.push_back({id, node.zone, !dead.contains(id.value)});
-    for (const PlannedPartition& planned : place_partitions(nodes, state.partitions.loads(), count)) {
-      Partition partition;
-      partition.id = model::PartitionId(state.allocated.partition++);
-      for (model::NodeId node : planned.nodes) {
-        partition.replicas.push_back({model::ReplicaId(state.allocated.replica++), node});
-        if (node == planned.first_leader) partition.first_leader = partition.replicas.back().id;
-      }
+  void add_partitions(uint32_t count, uint64_t expected_bytes = 0) {
+    observe();
+    if (expected_bytes == 0) sight.groups.clear();
+    for (const Partition& partition : place_partitions(state, sight, count, expected_bytes, state.allocated)) {
+      bytes[partition.id] = expected_bytes / count;
       state.partitions.put(partition);
       groups[partition.id] = wished_members(partition);
     }
@@ -68,19 +64,21 @@ class RebalanceModel {
     sight.groups.clear();
     for (const auto& [id, members] : groups) {
       if (!is_led(members)) continue;
-      const bool whole = members == wished_members(state.partitions.at(id));
-      const uint32_t epoch = state.partitions.at(id).range_epoch + (state.partitions.at(id).split ? 1 : 0);
+      const bool whole = members == wished_members(state.partitions.at(id)) && !stuck.contains(id);
+      const uint32_t epoch = state.partitions.at(id).range_epoch + (state.partitions.at(id).split && !stuck.contains(id) ? 1 : 0);
       sight.groups[id] = {id, 1, true, {{items[id], bytes[id]}, {}}, members, whole, epoch};
     }
   }
+  // A second passes between two plans.
+  Plan plan() { return planner.plan(state, sight, now_ms += 1000); }
   // One look, and what the groups make of it.
   void round() {
     observe();
-    for (const MetadataCommand& step : next_steps(state, sight)) submit(step);
+    for (const MetadataCommand& step : plan().commands) submit(step);
     for (const auto& [id, partition] : state.partitions) groups.try_emplace(id, wished_members(partition));  // new halves
     check();
     for (auto& [id, members] : groups) {
-      if (is_led(members)) advance(members, wished_members(state.partitions.at(id)));
+      if (is_led(members) && !stuck.contains(id)) advance(members, wished_members(state.partitions.at(id)));
     }
     sight.metadata_members = state.wished_metadata_members();
   }
@@ -89,6 +87,9 @@ class RebalanceModel {
     for (int rounds = 0; rounds < 2'000; ++rounds) {
       const int before = entries;
       const auto groups_before = groups;
+      round();
+      if (entries != before || groups != groups_before) continue;
+      now_ms += kStepBackoffMaxMs;  // or backing off could hide a cycle
       round();
       if (entries == before && groups == groups_before) return rounds;
     }
@@ -160,6 +161,9 @@ class RebalanceModel {
   std::set<uint64_t> dead;
   std::set<uint64_t> skewed;
   int entries = 0;
+  std::set<model::PartitionId> stuck;  // a follower lags, and no change finishes
+  Planner planner;
+  int64_t now_ms = 0;
 
  private:
   // Never too much at once, and never two replicas of a partition on one node.

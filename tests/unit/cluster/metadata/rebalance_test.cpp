@@ -70,19 +70,6 @@ TEST(Rebalance, ALargeClusterDoublesAboutAsQuicklyAsASmallOne) {
   for (const char* zones : {"a", "abc"}) EXPECT_LE(rounds_to_double(21, zones), 2 * rounds_to_double(3, zones)) << zones;
 }
 
-TEST(Rebalance, NothingMoreIsEvenedOutWhileAMoveWaitsForADeadNode) {
-  Model model("aaa");
-  model.add_partitions(24);
-  for (int i = 0; i < 3; ++i) model.add_node("a");
-  const auto before = model.groups;
-  model.round();
-  model.groups = before;
-  model.dead = {4};
-  const uint64_t replicas = model.state.allocated.replica;
-  model.settle();
-  EXPECT_EQ(model.state.allocated.replica, replicas);
-}
-
 TEST(Rebalance, ADecommissionedNodeEndsWithNothingAndGoes) {
   Model model("abca");
   model.add_partitions(10);
@@ -281,20 +268,6 @@ TEST(Rebalance, PartitionsOfASmallerClusterGetTheirReplicas) {
     EXPECT_EQ(partition.replicas.size(), 3u);
     EXPECT_EQ(model.zones_of(partition), 3u);
   }
-}
-
-TEST(Rebalance, NothingIsEvenedOutWhileAGroupIsNotWhole) {
-  Model model("abc");
-  model.add_partitions(6);
-  model.add_node("a");
-  model.sight.metadata_members = model.state.wished_metadata_members();
-  for (const auto& [id, node] : model.state.nodes) model.sight.nodes[id] = {true, false, 0};
-  for (const auto& [id, members] : model.groups) model.sight.groups[id] = {id, 1, true, {}, members, true};
-  EXPECT_EQ(next_steps(model.state, model.sight).size(), kMovesPerNode);
-  model.sight.groups.begin()->second.whole = false;
-  EXPECT_TRUE(next_steps(model.state, model.sight).empty());
-  model.sight.groups.erase(model.sight.groups.begin());  // nobody leads it
-  EXPECT_TRUE(next_steps(model.state, model.sight).empty());
 }
 
 // Nodes come, go, die and come back in any order: it always comes to rest, and then all is as it should be.

@@ -11,7 +11,7 @@
 
 #include "cluster/metadata/disk_space.h"
 #include "cluster/metadata/fault_tolerance.h"
-#include "cluster/metadata/repair_targets.h"
+#include "cluster/metadata/repair_plan.h"
 #include "tests/unit/cluster/metadata/rebalance_model.h"
 #include "tests/unit/model/model_testing.h"
 
@@ -44,6 +44,7 @@ class DiskModel : public RebalanceModel {
       ASSERT_LT(rounds, 2'000) << "the plan does not settle";
       if (rounds % kRoundsPerReport == 0) report_disks();
       const auto before = std::pair(entries, groups);
+      if (idle != 0) now_ms += kStepBackoffMaxMs;
       checked_round();
       idle = before == std::pair(entries, groups) ? idle + 1 : 0;
     }

@@ -151,14 +151,14 @@ TEST_F(SplitPlan, LeadersSayWhatIsToBeSplitAndWhatHasSplit) {
   sight.metadata_members = state.wished_metadata_members();
   Leadership& seen = sight.groups[id()];
   seen = {id(), 1, true, {}, wished_members(partition()), true, 1, kHalf};
-  std::vector<MetadataCommand> steps = next_steps(state, sight);
+  std::vector<MetadataCommand> steps = Planner().plan(state, sight, 0).commands;
   ASSERT_EQ(steps.size(), 1u);
   ASSERT_EQ(std::get<SplitPartition>(steps[0]).at, kHalf);
   ASSERT_EQ(run(steps[0]), "ok");
-  EXPECT_TRUE(next_steps(state, sight).empty());
+  EXPECT_TRUE(Planner().plan(state, sight, 0).commands.empty());
   seen.range_epoch = 2;
   seen.split_at.clear();
-  steps = next_steps(state, sight);
+  steps = Planner().plan(state, sight, 0).commands;
   ASSERT_EQ(steps.size(), 1u);
   ASSERT_EQ(run(steps[0]), "ok");
   EXPECT_EQ(state.partitions.size(), 2u);
@@ -207,7 +207,6 @@ TEST_F(WholeCollections, TheMetadataGroupSplitsOnlyBetweenThem) {
   EXPECT_TRUE(find_split_collections(state).empty());
 }
 
-// A step that is refused again and again would keep all balancing from running.
 TEST_F(WholeCollections, ThePlannerIgnoresReportedPointsWithinThem) {
   for (const bool for_load : {false, true}) {
     Sight sight;
@@ -218,9 +217,9 @@ TEST_F(WholeCollections, ThePlannerIgnoresReportedPointsWithinThem) {
     const ReplicaLoad load{.partition = id(), .range_epoch = 1, .sustained_items = 100, .cuts = {{within, 0.5}}};
     sight.loads[model::NodeId(1)] = std::make_shared<LoadReport>(LoadReport{.replicas = {load}});
     tag("");
-    EXPECT_TRUE(next_steps(state, sight).empty());
+    EXPECT_TRUE(Planner().plan(state, sight, 0).commands.empty());
     tag("on");
-    EXPECT_EQ(next_steps(state, sight).size(), 1u);
+    EXPECT_EQ(Planner().plan(state, sight, 0).commands.size(), 1u);
   }
 }
 

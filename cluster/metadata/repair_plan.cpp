@@ -1,21 +1,14 @@
 // The missing space is found by placing all displaced replicas at once, each on the node that lacks the least.
-#include "cluster/metadata/repair_targets.h"
+#include "cluster/metadata/repair_plan.h"
 
 #include <algorithm>
 
-#include "cluster/metadata/disk_space.h"
 #include "cluster/metadata/move_plan.h"
+#include "cluster/metadata/plan_rules.h"
 #include "model/text.h"
-#include "raft/membership.h"
 
 namespace stator::cluster {
 namespace {
-
-bool is_being_copied(const Sight& sight, const Partition& partition, const ReplicaPlace& place) {
-  const Leadership* group = sight.group(partition.id);
-  return place.late && !place.leaving && group != nullptr && !group->members.voters.empty() &&
-         !raft::is_voter(group->members, place.id);
-}
 
 // A node that has lost its folder does not even begin a copy that would not fit (actors/node/copy_admission.h). A move was
 // planned to fit, and may have used up most of its room by now.
@@ -25,7 +18,7 @@ bool is_stuck_copy(const Sight& sight, const Partition& partition, const Replica
   if (!disk->takes_copies()) return true;
   const uint64_t bytes = std::min(replica_disk_bytes(sight.group(partition.id)->totals), kReplayedCopyBytesMax);
   const uint64_t needed = bytes + replay_overhead_bytes(bytes, disk->borrowable_bytes());
-  return disk->free_bytes - disk->reserved_bytes <= needed && std::ranges::none_of(partition.replicas, &ReplicaPlace::leaving);
+  return disk->free_bytes - disk->reserved_bytes <= needed && !is_moving(partition);
 }
 
 std::string rounded_up_size(uint64_t bytes) {
@@ -33,26 +26,28 @@ std::string rounded_up_size(uint64_t bytes) {
   return megabytes < 10'000 ? std::to_string(megabytes) + " MB" : std::to_string((bytes >> 30U) + 1) + " GB";
 }
 
-}  // namespace
-
-size_t replicas_in_zone(const ClusterState& state, const Partition& partition, const std::string& zone,
-                        const ReplicaPlace* without) {
-  return static_cast<size_t>(std::ranges::count_if(partition.replicas, [&](const ReplicaPlace& place) {
-    const NodeRecord* node = state.find(place.node);
-    return &place != without && !place.leaving && node != nullptr && node->zone == zone;
-  }));
+PlanStep repair_step(const PlanRules& rules, const Partition& partition, const ReplicaPlace* from) {
+  PlanStep step{PlanStep::Kind::kCopy, Purpose::kRepair, &partition, {}, from};
+  step.to = rules.choose_node(step);
+  return step;
 }
 
-std::set<std::string> crowded_zones(const ClusterState& state) {
-  std::set<std::string> zones;
-  for (const auto& [id, partition] : state.partitions) {
-    for (const ReplicaPlace& place : partition.replicas) {
-      const NodeRecord* node = state.find(place.node);
-      if (node != nullptr && replicas_in_zone(state, partition, node->zone, nullptr) > 1) zones.insert(node->zone);
-    }
+// The leadership of a vector index leaves before its replica does. Returns whether the move has to wait for that.
+bool hands_over_first(PlanRules& rules, const Partition& partition, const ReplicaPlace& from) {
+  const NodeSight& source = rules.sight().of(from.node);
+  if (!rules.holds_graphs(partition, from) || !source.live || !source.verdict.sound()) return false;
+  if (rules.objection_to_change(partition, Purpose::kRepair) != Objection::kNone) return false;
+  if (rules.may_lead(preferred_leader_node(partition))) return true;
+  PlanStep best;
+  for (const ReplicaPlace& place : partition.replicas) {
+    const PlanStep step{PlanStep::Kind::kLead, Purpose::kRepair, &partition, place.node};
+    if (rules.objection_to(step) == Objection::kNone && (!best.to || rules.vectors().has_room(step.to, partition.id)))
+      best = step;
   }
-  return zones;
+  return best.to && rules.propose(best);
 }
+
+}  // namespace
 
 const ReplicaPlace* displaced_replica(const ClusterState& state, const Sight& sight, const Partition& partition) {
   const ReplicaPlace* displaced = nullptr;
@@ -64,28 +59,16 @@ const ReplicaPlace* displaced_replica(const ClusterState& state, const Sight& si
   return displaced;
 }
 
-std::vector<model::NodeId> repair_targets(const ClusterState& state, const Sight& sight, const Partition& partition,
-                                          const ReplicaPlace* from) {
-  std::vector<model::NodeId> targets;
-  for (const auto& [id, node] : state.nodes) {
-    if (node.phase == NodePhase::kMember && std::ranges::count(partition.replicas, id, &ReplicaPlace::node) == 0)
-      targets.push_back(id);
+void plan_repairs(PlanRules& rules) {
+  for (const auto& [id, partition] : rules.state().partitions) {
+    const ReplicaPlace* from = displaced_replica(rules.state(), rules.sight(), partition);
+    if (from != nullptr && partition.replicas.size() < kRepairPlacesMax && !hands_over_first(rules, partition, *from))
+      rules.propose(repair_step(rules, partition, from));
   }
-  std::erase_if(targets, [&](model::NodeId node) {
-    return !sight.of(node).live || !sight.of(node).verdict.without(Impairment::kDiskFull).takes_replicas();
-  });
-  const auto works = [&](const ReplicaPlace& place) {
-    return (&place == from || place.leaving) && sight.of(place.node).live && !is_being_copied(sight, partition, place);
-  };
-  const auto source = std::ranges::find_if(partition.replicas, works);
-  if (source != partition.replicas.end()) {
-    const auto crowd = [&](model::NodeId node) { return replicas_in_zone(state, partition, state.nodes.at(node).zone, from); };
-    const auto is_worse = [&](model::NodeId node) { return crowd(node) > crowd(source->node); };
-    // A decommission waits for disk space, but not for a node that is down. The replicas return to its zone when it is back.
-    const bool may_stay = state.nodes.at(source->node).phase == NodePhase::kMember;
-    if (may_stay || !std::ranges::all_of(targets, is_worse)) std::erase_if(targets, is_worse);
+  const size_t wanted = std::min(rules.nodes().size(), kReplicasPerPartition);
+  for (const auto& [id, partition] : rules.state().partitions) {
+    if (partition.replicas.size() < wanted) rules.propose(repair_step(rules, partition, nullptr));
   }
-  return targets;
 }
 
 std::string MissingSpace::text() const {
@@ -98,7 +81,8 @@ std::string MissingSpace::text() const {
 }
 
 MissingSpace find_missing_space(const ClusterState& state, const Sight& sight) {
-  DiskSpace disks(state, sight);
+  const PlanRules rules(state, sight);
+  DiskSpace disks = rules.disks();
   MissingSpace missing;
   const auto count_if_short = [&](model::NodeId node) {
     if (disks.missing_bytes(node) == 0) return;
@@ -113,28 +97,46 @@ MissingSpace find_missing_space(const ClusterState& state, const Sight& sight) {
         std::ranges::find_if(partition.replicas, [&](const auto& one) { return is_being_copied(sight, partition, one); });
     if (copy != partition.replicas.end()) {
       // A move was planned to fit. A node with a new data folder gets its replicas back whatever the size of its disk.
-      if (from == &*copy || std::ranges::none_of(partition.replicas, &ReplicaPlace::leaving)) count_if_short(copy->node);
+      if (from == &*copy || !is_moving(partition)) count_if_short(copy->node);
       continue;
     }
     if (from == nullptr && partition.replicas.size() >= kReplicasPerPartition) continue;
-    const std::vector<model::NodeId> targets = repair_targets(state, sight, partition, from);
+    std::vector<model::NodeId> targets;
+    for (const auto& [to, node] : rules.nodes()) {
+      const Objection objection = rules.objection_to({PlanStep::Kind::kCopy, Purpose::kRepair, &partition, to, from});
+      if (objection >= Objection::kNoRoom && replica_on(partition, to) == nullptr) targets.push_back(to);
+    }
     if (targets.empty()) continue;
-    const model::NodeId to = std::ranges::min(targets, {}, [&](auto node) { return disks.missing_bytes(node, partition.id); });
-    disks.add_move(partition.id, {}, to);
+    const double bytes = disks.bytes_of(partition.id);
+    const model::NodeId to = std::ranges::min(targets, {}, [&](auto node) { return disks.missing_bytes(node, bytes); });
+    disks.add_move(bytes, {}, to);
     count_if_short(to);
   }
   return missing;
 }
 
 std::string why_replicas_stay(const ClusterState& state, const Sight& sight, model::NodeId node) {
-  if (moves_paused(state)) return "moves are paused until `stator cluster resume-moves`";
+  if (moves_paused(state)) return describe_objection({}, Objection::kPaused);
   if (find_missing_space(state, sight).replicas != 0) return "other nodes lack disk space; `stator cluster status` says how much";
+  const PlanRules rules(state, sight);
   for (const auto& [id, partition] : state.partitions) {
     const ReplicaPlace* from = displaced_replica(state, sight, partition);
-    if (from != nullptr && from->node == node && repair_targets(state, sight, partition, from).empty())
+    if (from != nullptr && from->node == node && rules.objection_to(repair_step(rules, partition, from)) < Objection::kNoRoom)
       return "the nodes that could take its place are down or impaired";
   }
   return {};
+}
+
+bool leaves_for_crowded_zone(const ClusterState& state, const Sight& sight, model::NodeId node) {
+  const PlanRules rules(state, sight);
+  return std::ranges::any_of(state.partitions, [&](const auto& entry) {
+    const ReplicaPlace* from = replica_on(entry.second, node);
+    if (from == nullptr) return false;
+    const PlanStep step = repair_step(rules, entry.second, from);
+    const int crowd = replicas_in_zone_of(state, step, node);
+    if (from->leaving) return replicas_in_zone_of(state, step, entry.second.replicas.back().node) > crowd + 1;
+    return rules.objection_to(step) >= Objection::kNoRoom && replicas_in_zone_of(state, step, step.to) > crowd;
+  });
 }
 
 }  // namespace stator::cluster
