@@ -424,7 +424,7 @@ void LiveTail::found_records(const std::string& id, api::StreamPlace place, cons
   const auto records = api::json::array_of(*api::json::member(*body, "Records"));
   size_t left = records.size();
   // All shards are read at once, and most of their pages wait in memory if the client is slow.
-  if (left != 0) page_records_ = std::clamp<size_t>(kUnsentMax * left / json.size(), 2, kPageRecordsMax);
+  if (left != 0) page_records_ = std::clamp<size_t>(kUnsentMax * left / json.size(), kPageRecordsMin, kPageRecordsMax);
   for (const auto record : records) {
     const auto at = api::parse_sequence_number(text_member(*api::json::member(record, "dynamodb"), "SequenceNumber"));
     if (!at) return end();

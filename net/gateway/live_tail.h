@@ -41,6 +41,8 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   bool tick(TimePoint now);
 
  private:
+  static constexpr size_t kPageRecordsMin = 2;
+
   using Then = std::function<void(api::Result<api::Answer>&)>;
 
   void post(std::function<void()> step);
@@ -71,13 +73,13 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   const std::string region_, table_, headers_;
   TailStart start_;
   std::string arn_;
-  std::shared_ptr<MemoryBudget> budget_;  // constant after begin()
-  std::set<std::string> dropped_;         // shards whose last page was dropped: memory is taken before the next read
-  size_t page_records_ = 2;               // follows the size of the records
-  bool begun_ = false;                    // the answer's head is sent
-  bool over_ = false;                     // ended_, for steps that go on
-  bool paused_ = false;                   // the client has much to take
-  std::optional<TailShards> shards_;      // once the stream is known
+  std::shared_ptr<MemoryBudget> budget_;   // constant after begin()
+  std::set<std::string> dropped_;          // shards whose last page was dropped: memory is taken before the next read
+  size_t page_records_ = kPageRecordsMin;  // follows the size of the records
+  bool begun_ = false;                     // the answer's head is sent
+  bool over_ = false;                      // ended_, for steps that go on
+  bool paused_ = false;                    // the client has much to take
+  std::optional<TailShards> shards_;       // once the stream is known
   // The listing under way, or the last one.
   bool looking_ = false;
   TailShards::Listing listing_;
