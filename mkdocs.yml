@@ -118,6 +118,7 @@ nav:
       - internals/adding_an_operation.md
       - internals/raft.md
       - internals/load.md
+      - internals/planner.md
       - internals/splits.md
       - internals/recovery.md
       - internals/transactions.md

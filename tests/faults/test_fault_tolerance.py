@@ -48,6 +48,8 @@ def test_a_fourth_node_gets_replicas_after_a_pause_and_its_zone_can_be_lost(own_
     assert "warning" not in cluster.rolling_restart().stderr
     assert cluster.wait_until_whole()["nodes"][3]["replicas"] == 0
     assert "notice    moves are paused" in cluster.run("status").stdout
+    waits = re.compile(r"^planner   not moving partition .* to node 4 to even out the nodes, because moves are paused", re.MULTILINE)
+    wait_until(lambda: waits.search(cluster.run("status").stdout), lambda: cluster.run("status").stdout, interval=0.3)
     cluster.run("resume-moves")
     cluster.wait_for(lambda status: status["nodes"][3]["replicas"] and status["healthy"] and not status["critical_zones"], "it moved")
     cluster.kill(3, 4)
@@ -83,6 +85,26 @@ def test_a_replica_is_rebuilt_only_once_it_fits(small_disks, own_nodes, tmp_path
     client.put_item(TableName=table, Item={"pk": {"S": "meanwhile"}})
     disk.empty()
     wait_until(lambda: nodes.says(1).get("critical_nodes") == [], lambda: status_of(nodes).stdout, interval=0.3)
+
+
+def test_a_restore_does_not_begin_on_a_disk_that_is_too_small(small_disks, own_nodes, tmp_path):
+    folders = [tmp_path / "node-1", tmp_path / "node-2", tmp_path / "node-3", small_disks("disk", 70).folder / "node"]
+    args = ["--disk-reserve", "12", "--archive", str(tmp_path / "archive")]
+    nodes = own_nodes([Place(folder, tmp_path / f"{n}.log", args=args) for n, folder in enumerate(folders)])
+    client = nodes.client(attempts=10)
+    table = tables.create(client)
+    for key in range(128):
+        client.put_item(TableName=table, Item={"pk": {"S": str(key)}, "value": {"B": os.urandom(MIB // 4)}})
+    wait_until(lambda: client.describe_table(TableName=table)["Table"]["ItemCount"] == 128, "the size is known")
+    backup = client.create_backup(TableName=table, BackupName="all")["BackupDetails"]["BackupArn"]
+    wait_until(lambda: client.list_backups()["BackupSummaries"][0]["BackupStatus"] == "AVAILABLE", "the backup is complete")
+    client.restore_table_from_backup(TargetTableName="restored", BackupArn=backup)
+
+    def is_restored():
+        assert all(one["partitions"][0]["replicas"] == [1, 2, 3] for one in nodes.says(1)["tables"])
+        return client.describe_table(TableName="restored")["Table"]["TableStatus"] == "ACTIVE"
+
+    wait_until(is_restored, "the restore is complete")
 
 
 def test_a_node_where_a_copy_ran_out_of_room_is_not_chosen_forever(small_disks, own_nodes, tmp_path):

@@ -19,7 +19,9 @@ TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Conv
 # The simulators find these bugs rarely or never, so their unit tests have to. tests/run --mutants keeps trying the simulators.
 BLIND_SPOTS = {"leaving_replica_dropped_at_once", "locked_row_acknowledged", "member_leaves_undrained", "window_ignores_locks",
                "confirmation_outlives_the_leadership", "body_waits_for_ever", "right_half_continues_lanes",
-               "voucher_of_any_term", "voucher_of_a_learner", "voucher_without_majority"}
+               "voucher_of_any_term", "voucher_of_a_learner", "voucher_without_majority",
+               "restore_placed_as_empty", "lagging_partition_is_balanced", "move_without_gain", "stalled_copy_occupies_its_sender",
+               "step_never_backs_off", "transaction_counts_on_one_side", "hot_slice_is_forgotten", "waits_make_no_node_busy"}
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 
 
