@@ -98,8 +98,8 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
     };
     placement.observe = [&view = view_](const cluster::ClusterState& state, bool with_groups, cluster::Sight& sight) {
       sight = observe_nodes(view, state);
-      if (with_groups) return view.leaders.see(state, sight);
-      for (auto& [id, node] : sight.nodes) node.awaits_report = false;  // an empty table need not wait for a disk's size
+      if (with_groups) view.leaders.see(state, sight);
+      for (auto& [id, node] : sight.nodes) node.awaits_report = false;  // a new table cannot wait for a disk's size
     };
   }
   const auto totals = [&view = view_](model::PartitionId id) { return partition_totals(view, id); };

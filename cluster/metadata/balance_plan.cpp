@@ -137,6 +137,11 @@ class Balancer {
 void balance_replicas(PlanRules& rules) { Balancer(rules).plan(); }
 
 void relieve_vector_memory(PlanRules& rules) {
+  // A copy frees no memory before the leadership has followed, so a second one could be needless.
+  const bool is_copying =
+      rules.has_active_moves() && std::ranges::any_of(rules.state().partitions, [&](const auto& one) {
+        return rules.vectors().bytes_of(one.first) != 0 && is_moving(one.second) && !rules.is_stalled(one.second);
+      });
   std::pair<bool, double> best{false, 0};  // that nothing is copied, and the relief
   PlanStep chosen;
   for (const auto& [id, partition] : rules.state().partitions) {
@@ -144,8 +149,7 @@ void relieve_vector_memory(PlanRules& rules) {
     for (const auto& [to, node] : rules.nodes()) {
       const std::pair gain(replica_on(partition, to) != nullptr,
                            rules.vectors().relief(id, preferred_leader_node(partition), to));
-      // A copy frees no memory before the leadership has followed, so a second one could be needless.
-      if (gain.second <= 0 || gain <= best || !rules.may_lead(to) || (!gain.first && rules.has_active_moves())) continue;
+      if (gain.second <= 0 || gain <= best || !rules.may_lead(to) || (!gain.first && is_copying)) continue;
       for (const ReplicaPlace& from : partition.replicas) {
         const PlanStep step{gain.first ? PlanStep::Kind::kLead : PlanStep::Kind::kCopy, Purpose::kVectors, &partition, to, &from};
         if (rules.objection_to(step) != Objection::kNone) continue;

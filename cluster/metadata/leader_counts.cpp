@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <deque>
 #include <functional>
+#include <set>
 #include <utility>
 
 namespace stator::cluster {
@@ -58,9 +59,11 @@ void even_leader_counts(PlanRules& rules) {
   std::ranges::sort(sources, std::greater());
   const size_t steps_max = std::max(kLeaderStepsMax, 2 * sources.size());
   size_t steps = 0;
+  std::set<model::NodeId> hopeless;  // a search from a fuller node has passed through them in vain
   PartitionsByLeader led;
   for (const auto& [most, source] : sources) {
     if (most < sources.back().first + kUnevenMin) break;
+    if (hopeless.contains(source)) continue;
     if (led.empty()) led = partitions_by_leader(rules.state(), rules.vectors());
     LeaderPasses passes;
     model::NodeId target;
@@ -69,7 +72,10 @@ void even_leader_counts(PlanRules& rules) {
       target = std::ranges::min_element(passes, {}, [&](const auto& pass) { return counts.at(pass.first); })->first;
       if (most >= counts.at(target) + kUnevenMin || rules.has_active_moves()) break;
     }
-    if (most < counts.at(target) + kUnevenMin) continue;
+    if (most < counts.at(target) + kUnevenMin) {
+      for (const auto& [node, pass] : passes) hopeless.insert(node);
+      continue;
+    }
     std::vector<PlanStep> chain;
     for (model::NodeId at = target; at != source; at = preferred_leader_node(*chain.back().partition))
       chain.push_back(passes.at(at));

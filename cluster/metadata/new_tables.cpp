@@ -39,7 +39,8 @@ uint64_t expected_table_bytes(const api::TableView& tables, const model::Table& 
     totals.items = tables.counts(base);
   } else if (const auto backup = api::find_backup(tables, base.restore->backup)) {
     totals.items = backup->counts;
-  } else if (const model::Table* source = tables.find(base.restore->table)) {
+  } else if (const model::Table* source = tables.find(base.restore->table);
+             source != nullptr && source->uuid == base.restore->uuid) {
     totals.items = tables.counts(*source);
   } else {
     return kUnknownSourceBytes;

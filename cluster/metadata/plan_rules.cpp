@@ -125,8 +125,8 @@ Objection PlanRules::objection_to_leader(const PlanStep& step) const {
   const ReplicaPlace* place = replica_on(partition, step.to);
   if (place == nullptr || place->learner || !nodes_.contains(step.to)) return kWrongNode;
   if (!sight_.of(step.to).live) return kNodeDown;
-  if (step.purpose == Purpose::kNewTable && !disks_.fits(0, step.to)) return kNoRoom;
   if (!may_lead(step.to)) return kNodeImpaired;
+  if (step.purpose == Purpose::kNewTable && !disks_.fits(0, step.to)) return kFillsDisk;
   if (step.purpose > Purpose::kVectors && !vectors_.has_room(step.to, partition.id)) return kVectorMemory;
   if (step.purpose > Purpose::kLoad && !loads_.may_even_leader(partition, preferred_leader_node(partition), step.to))
     return kMakesBusy;
@@ -242,7 +242,7 @@ int PlanRules::unsuitability(const PlanStep& copy, Objection objection) const {
     return static_cast<int>(Objection::kNone) - static_cast<int>(objection);
   if (objection == Objection::kNodeDown && has_replica_down(*copy.partition)) return 3;
   if (copy.expected_bytes == 0) return 0;
-  if (lowers_zone_tolerance(copy)) return 2;
+  if (lowers_zone_tolerance(copy) || replicas_in_zone_of(state_, copy, copy.to) > 1) return 2;
   return objection == Objection::kNoRoom ? 1 : 0;
 }
 

@@ -37,7 +37,10 @@ bool hands_over_first(PlanRules& rules, const Partition& partition, const Replic
   const NodeSight& source = rules.sight().of(from.node);
   if (!rules.holds_graphs(partition, from) || !source.live || !source.verdict.sound()) return false;
   if (rules.objection_to_change(partition, Purpose::kRepair) != Objection::kNone) return false;
-  if (rules.may_lead(preferred_leader_node(partition))) return true;
+  if (rules.may_lead(preferred_leader_node(partition))) {
+    rules.note_wait(repair_step(rules, partition, &from), Objection::kHoldsGraphs);
+    return true;
+  }
   PlanStep best;
   for (const ReplicaPlace& place : partition.replicas) {
     const PlanStep step{PlanStep::Kind::kLead, Purpose::kRepair, &partition, place.node};

@@ -7,6 +7,15 @@
 #include "raft/membership.h"
 
 namespace stator::cluster {
+namespace {
+
+bool is_being_copied_to(const ClusterState& state, const Sight& sight, model::PartitionId id, model::NodeId node) {
+  const Partition* partition = state.partitions.get(id);
+  const ReplicaPlace* place = partition != nullptr ? replica_on(*partition, node) : nullptr;
+  return place != nullptr && is_being_copied(sight, *partition, *place);
+}
+
+}  // namespace
 
 bool is_being_copied(const Sight& sight, const Partition& partition, const ReplicaPlace& place) {
   const Leadership* group = place.late && !place.leaving ? sight.group(partition.id) : nullptr;
@@ -14,38 +23,45 @@ bool is_being_copied(const Sight& sight, const Partition& partition, const Repli
 }
 
 void StepHistory::advance(const ClusterState& state, const Sight& sight, int64_t now_ms) {
-  constexpr uint64_t kSlowCopyBytesPerMs = 4'000;
   now_ms_ = now_ms;
-  std::erase_if(attempts_, [&](const auto& one) { return now_ms > one.second.not_before_ms + kStepBackoffMaxMs; });
   const auto before = std::exchange(changes_, {});
   for (const auto& entry : state.partitions) {
     const Partition& partition = entry.second;
     const auto changes = [&](const ReplicaPlace& place) { return place.leaving || is_being_copied(sight, partition, place); };
     if (!partition.split && std::ranges::none_of(partition.replicas, changes)) continue;
-    const Leadership* group = sight.group(partition.id);
-    const uint64_t bytes = group == nullptr || partition.split ? 0 : group->totals.items.bytes;
-    const Change change{(partition.split ? partition.split->replicas : partition.replicas).back().id,
-                        now_ms + kChangeOverdueMs + static_cast<int64_t>(bytes / kSlowCopyBytesPerMs)};
+    Change change{(partition.split ? partition.split->replicas : partition.replicas).back().id, now_ms};
     const auto known = before.find(partition.id);
-    changes_[partition.id] =
-        known != before.end() && known->second.newest_replica == change.newest_replica ? known->second : change;
+    if (known != before.end() && known->second.newest_replica == change.newest_replica) change = known->second;
+    if (const Leadership* group = sight.group(partition.id); group != nullptr && !partition.split)
+      change.bytes = group->totals.items.bytes;
+    changes_[partition.id] = change;
   }
+  // A copy may take long to fail, so its pause begins only when it has ended.
+  for (auto& [key, attempts] : attempts_) {
+    const bool copies = std::get<PlanStep::Kind>(key) == PlanStep::Kind::kCopy;
+    if (copies && is_being_copied_to(state, sight, std::get<model::PartitionId>(key), std::get<model::NodeId>(key)))
+      attempts.ended_ms = now_ms;
+  }
+  std::erase_if(attempts_, [&](const auto& one) { return now_ms > one.second.ended_ms + (2 * kStepBackoffMaxMs); });
 }
 
 // The first repetition is immediate, because the state may merely not show the step yet.
 void StepHistory::record(const PlanStep& step) {
   const auto [attempts, is_first] = attempts_.try_emplace(key_of(step));
-  attempts->second.not_before_ms = now_ms_ + (is_first ? 0 : attempts->second.pauses_ms.next());
+  attempts->second.ended_ms = now_ms_;
+  attempts->second.pause_ms = is_first ? 0 : attempts->second.pauses_ms.next();
 }
 
 bool StepHistory::is_backing_off(const PlanStep& step) const {
   const auto found = attempts_.find(key_of(step));
-  return found != attempts_.end() && now_ms_ < found->second.not_before_ms;
+  return found != attempts_.end() && now_ms_ < found->second.ended_ms + found->second.pause_ms;
 }
 
 bool StepHistory::is_overdue(model::PartitionId partition) const {
+  constexpr uint64_t kSlowCopyBytesPerMs = 4'000;
   const auto found = changes_.find(partition);
-  return found != changes_.end() && now_ms_ >= found->second.due_ms;
+  return found != changes_.end() &&
+         now_ms_ >= found->second.began_ms + kChangeOverdueMs + static_cast<int64_t>(found->second.bytes / kSlowCopyBytesPerMs);
 }
 
 }  // namespace stator::cluster

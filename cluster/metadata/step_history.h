@@ -33,11 +33,13 @@ class StepHistory {
   using StepKey = std::tuple<PlanStep::Kind, model::PartitionId, uint32_t, model::NodeId>;
   struct Attempts {
     model::Backoff<int64_t> pauses_ms{1'000, kStepBackoffMaxMs};
-    int64_t not_before_ms = 0;
+    int64_t ended_ms = 0;
+    int64_t pause_ms = 0;
   };
   struct Change {
     model::ReplicaId newest_replica;  // tells it from the partition's next change
-    int64_t due_ms = 0;
+    int64_t began_ms = 0;
+    uint64_t bytes = 0;  // to copy
   };
 
   static StepKey key_of(const PlanStep& step) { return {step.kind, step.partition->id, step.partition->range_epoch, step.to}; }
