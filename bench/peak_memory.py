@@ -27,9 +27,8 @@ ROUNDS = 2
 def measure(binary: pathlib.Path, partitions: int, memory_mib: int) -> str:
     count = max(TABLES_MIN, partitions // 50)
     with shared.scratch_folder() as folder, contextlib.ExitStack() as stack:
-        places = large_items.places([folder / f"node-{number}" for number in (1, 2, 3)], memory_mib)
-        nodes = harness_nodes.Nodes(places, binary=binary, partitions_per_table=partitions // count)
-        stack.callback(nodes.end)
+        options = {"binary": binary, "memory_mib": memory_mib, "partitions_per_table": partitions // count}
+        nodes = stack.enter_context(harness_nodes.prepared_nodes(folder, args=large_items.BY_ACTORS, **options))
         nodes.start()
         client = nodes.client(attempts=10)
         load = large_items.LargeItems(nodes, [tables.create(client) for _ in range(count)], ITEMS // count, ITEM_BYTES)

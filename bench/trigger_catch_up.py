@@ -43,15 +43,15 @@ def measure(binary: pathlib.Path, seconds: int, seed: int, timeout: int) -> None
         table = tables.create(client, StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
         create = ["trigger", "create", table, "--webhook", hook.url, "--endpoint-url", cluster.endpoint(1)]
         subprocess.run([binary, *create, "--timeout", str(timeout)], check=True, capture_output=True)
-        writers = stream_writers.Writers(cluster, table, seed)
+        writers = stream_writers.Writers(cluster, table, seed).start()
         disturb(cluster, table, seconds, random.Random(seed))
         restarted = time.monotonic()
-        writers.finish()
+        writers.stop()
         # These reach every open shard, and arrive after all earlier records of their shards.
         last = {f"last-{number}" for number in range(500)}
         tables.put_many(client, table, [{"pk": {"S": key}} for key in last])
         waiting.wait_until(lambda: last <= set(hook.names()), "the trigger catches up", interval=0.2)
-        print(f"{binary}: {writers.writes} writes, caught up {time.monotonic() - restarted:.1f} s after the last restart")
+        print(f"{binary}: {writers.responses} writes, caught up {time.monotonic() - restarted:.1f} s after the last restart")
 
 
 def main() -> None:

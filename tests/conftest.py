@@ -132,7 +132,7 @@ def pytest_collection_modifyitems(config, items):
     for item in items:
         # The tests of a file share fixtures, so they go to one worker. Packages share apt's cache and the build folder too.
         folder = item.path.parent.name
-        if folder not in ("manual", "mutants", "tidy"):
+        if folder not in ("manual", "mutants", "tidy") and item.path.stem != "test_pairs":
             item.add_marker(pytest.mark.xdist_group(folder if folder == "packages" else item.path.stem))
 
 

@@ -37,7 +37,7 @@ def test_a_drained_node_has_no_leaders_or_clients_even_after_a_restart(own_clust
         cluster.restart(number)
         wait_until(lambda: get(cluster, number, "/caught-up").status == 200, "the node has caught up")
         tables.create(cluster.client())
-        writer.wait_for_calls()
+        writer.wait_for_progress()
         cluster.wait_for(leads_nothing, "the node still leads nothing")
         assert not routable(cluster, number)
 

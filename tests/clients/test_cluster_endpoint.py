@@ -31,7 +31,7 @@ def test_no_call_fails_through_kills_and_a_rolling_restart(own_cluster):
     with no_failed_call(endpoint, table) as writer:
         for number in cluster.numbers:
             cluster.kill(number)
-            writer.wait_for_calls()
+            writer.wait_for_progress()
             cluster.restart(number)
             cluster.wait_until_whole()
         cluster.rolling_restart()

@@ -1,11 +1,13 @@
 """Fixtures of the fault tests: porcupine, nodes by hand, regions, archives, networks and disks of their own."""
 
+import contextlib
+
 import pytest
 
 from harness import networks, small_disk
 from harness.archive_site import Site
 from harness.linearizability import Checker
-from harness.nodes import Nodes
+from harness.nodes import Nodes, prepared_nodes
 from harness.owned import ended_after
 from harness.regions import Region, pair
 from harness.small_disk import SmallDisk
@@ -17,12 +19,15 @@ def checker():
 
 
 @pytest.fixture
-def own_nodes(request):
-    """Makes clusters by hand: own_nodes(places, ...), started; no process is left after the test."""
-    with ended_after(request) as made:
+def own_nodes(request, tmp_path):
+    """Starts nodes by hand, with the options of prepared_nodes(), or at `places` if they differ. Nothing is left after the test."""
+    with contextlib.ExitStack() as stack, ended_after(request) as made:
 
-        def make(places, **options):
-            one = Nodes(places, **options)
+        def make(places=None, **options):
+            for option, module in {"own_networks": networks, "round_trip_ms": networks, "disk_mib": small_disk}.items():
+                if option in options and (why_not := module.why_not()):
+                    pytest.skip(why_not)
+            one = Nodes(places, **options) if places else stack.enter_context(prepared_nodes(tmp_path, **options))
             made.append(one)
             one.start()
             return one

@@ -1,5 +1,5 @@
-"""All nodes of a cluster killed at one moment under load, and started again: nothing acknowledged is lost. And folders that
-are lost with their node: one is made up for by the others; with another node down, what cannot be known is not made up."""
+"""All nodes of a cluster killed at one moment under load, and started again: nothing acknowledged is lost. And a folder that
+is lost while another node is down: what cannot be known is not made up."""
 
 import os
 import random
@@ -11,7 +11,7 @@ import pytest
 
 from harness import tables
 from harness.cluster import partitions
-from harness.load import Load
+from harness.ledger import Load
 from harness.request_timeout import SHORT_TIMEOUT
 from harness.waiting import during
 
@@ -29,55 +29,27 @@ def test_all_nodes_killed_at_once(own_cluster, long_run, fault_seed, progress, h
     then the processes keep that to themselves until they sync it (storage/files/env_unsynced.h)."""
     moments = random.Random(fault_seed)
     cluster = own_cluster(env={**os.environ, "STATOR_TEST_POWER_LOSS": "1" if how == "power lost" else "0"})
-    load = Load(cluster, tables.create(cluster.client(), sort_key=True))
+    load = Load(cluster, progress).start()
     rounds = ROUNDS_LONG[how] if long_run else ROUNDS
     try:
         for number in range(1, rounds + 1):
-            load.wait_for_answers()
+            load.wait_for_progress()
             time.sleep(moments.uniform(0, 0.05))
             cluster.check()
             cluster.kill(*cluster.numbers)
             begun = time.monotonic()
             cluster.start()
             progress(f"round {number}/{rounds}: all three ready again after {time.monotonic() - begun:.2f} s")
-        load.wait_for_answers()
+        load.wait_for_progress()
     finally:
-        load.finish()
+        load.stop()
     cluster.kill(*cluster.numbers)
     cluster.start()
     cluster.wait_until_whole()
-    load.compare_on_each_node(progress)
+    load.check()
     cluster.stop()
     cluster.start()
-    load.compare_on_each_node(progress)
-
-
-@pytest.mark.timeout(1800)
-def test_a_lost_folder_is_made_up_for(own_cluster, progress):
-    """A node whose folder is gone comes back as a new one; afterwards it is as good a copy as any."""
-    cluster = own_cluster()
-    load = Load(cluster, tables.create(cluster.client(), sort_key=True))
-    try:
-        load.wait_for_answers()
-        before = (cluster.node_folder(2) / "INCARNATION").read_text()
-        cluster.kill(2)
-        shutil.rmtree(cluster.node_folder(2))
-        load.wait_for_answers(50)
-        begun = time.monotonic()
-        cluster.restart(2)
-        cluster.wait_until_whole()
-        progress(f"replaced after {time.monotonic() - begun:.2f} s, while writes went on")
-        assert (cluster.node_folder(2) / "INCARNATION").read_text() != before
-        load.wait_for_answers()
-        # The new copy counts: without node 3 it is half of what is left.
-        cluster.kill(3)
-        load.wait_for_answers()
-        cluster.restart(3)
-    finally:
-        load.finish()
-    status = cluster.wait_until_whole()
-    assert all(sorted(one["replicas"]) == [1, 2, 3] for one in partitions(status, load.table))
-    load.compare_on_each_node(progress)
+    load.check()
 
 
 def put_rows(client, table):

@@ -9,7 +9,7 @@ import pytest
 
 from harness import raw_http, tables
 from harness.files import content
-from harness.load import Load
+from harness.ledger import Load
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import wait_until
 
@@ -54,12 +54,12 @@ def rot_the_raft_log(folder):
 @pytest.mark.parametrize("damage", [flip_a_bit_in_a_table, garble_each_first_block, rot_the_raft_log])
 def test_a_damaged_store_is_made_anew_from_the_others(own_cluster, long_run, progress, damage):
     cluster = own_cluster(env={**os.environ, "STATOR_SCRUB_RATE": "1000"})
-    load = Load(cluster, tables.create(cluster.client(), sort_key=True))
+    load = Load(cluster, progress).start()
     try:
         for victim in [2, 1, 3] * ROUNDS_LONG if long_run else [2]:
-            load.wait_for_answers()
+            load.wait_for_progress()
             cluster.restart(victim)  # in order: what was in memory is in tables then
-            load.wait_for_answers()
+            load.wait_for_progress()
             incarnation = (cluster.node_folder(victim) / "INCARNATION").read_text()
             cluster.kill(victim)
             damage(cluster.node_folder(victim))
@@ -71,11 +71,11 @@ def test_a_damaged_store_is_made_anew_from_the_others(own_cluster, long_run, pro
             wait_until(replaced, f"node {victim} has a new data folder")
             cluster.wait_until_whole()
             cluster.check()
-            load.wait_for_answers()
+            load.wait_for_progress()
     finally:
-        load.finish()
+        load.stop()
     cluster.wait_until_whole()
-    load.compare_on_each_node(progress)
+    load.check()
 
 
 def test_a_process_alone_refuses_what_is_damaged_and_names_the_file(own_server, tmp_path):

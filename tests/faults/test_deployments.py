@@ -109,7 +109,7 @@ def test_the_compose_file_runs_and_haproxy_hides_failed_nodes(containers, tmp_pa
             process = running.processes[name]
             process.terminate() if graceful else process.kill()
             process.wait(DEADLINE_S)
-            writer.wait_for_calls()
+            writer.wait_for_progress()
             start(name)
             wait_until_healthy(name)
     assert "draining" in running.log("stator-1")

@@ -6,7 +6,6 @@ import pytest
 
 from harness import raw_http, tables
 from harness.drill import Drill
-from harness.nodes import Place
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import during, wait_until
 
@@ -17,16 +16,8 @@ KEY = {"pk": {"S": "before"}}
 
 
 @pytest.fixture
-def disks(small_disks):
-    return {number: small_disks(f"disk-{number}", DISK_MIB) for number in (1, 2, 3)}
-
-
-@pytest.fixture
-def nodes(disks, own_nodes, tmp_path):
-    return own_nodes([
-        Place(disk.folder / "node", tmp_path / f"node-{number}.log", args=["--disk-reserve", str(RESERVE_MIB)])
-        for number, disk in disks.items()
-    ])
+def nodes(own_nodes):
+    return own_nodes(disk_mib=DISK_MIB, args=["--disk-reserve", str(RESERVE_MIB)])
 
 
 def put(nodes, table, number):
@@ -35,27 +26,27 @@ def put(nodes, table, number):
 
 
 @pytest.mark.timeout(900)
-def test_a_disk_that_is_nearly_full(nodes, disks, checker, long_run, progress):
+def test_a_disk_that_is_nearly_full(nodes, checker, long_run, progress):
     """The leader hands over. If no node has room, writes are refused while what was accepted still fits."""
     drill = Drill(nodes, checker, "disk-nearly-full", progress)
     with drill.running():
         for _ in range(10 if long_run else 1):
             leader = drill.settled_leader()
             assert put(nodes, drill.table, leader).status == 200
-            disks[leader].fill(leave=(RESERVE_MIB - 4) * MIB)
+            nodes.disks[leader].fill(leave=(RESERVE_MIB - 4) * MIB)
             wait_until(lambda: nodes.leader_of(drill.table) != leader, "a node with room leads")
             drill.wait_for_progress()
             for number in set(nodes.numbers) - {leader}:
-                disks[number].fill(leave=(RESERVE_MIB - 4) * MIB)
+                nodes.disks[number].fill(leave=(RESERVE_MIB - 4) * MIB)
             wait_until(lambda: all(nodes.metric(number, "stator_disk_full") for number in nodes.numbers), "no node has room")
             drill.settled_leader()
             refused = put(nodes, drill.table, leader)
             assert refused.status == 503 and int(refused.headers["x-amz-retry-after"]) > 0, refused
-            assert disks[leader].free_bytes() > RESERVE_MIB * MIB / 2
+            assert nodes.disks[leader].free_bytes() > RESERVE_MIB * MIB / 2
             for number in nodes.numbers:
                 read = nodes.client(number).get_item(TableName=drill.table, Key=KEY, ConsistentRead=True)
                 assert read["Item"] == KEY
-            for disk in disks.values():
+            for disk in nodes.disks.values():
                 disk.empty()
             wait_until(lambda: put(nodes, drill.table, leader).status == 200, "writes are taken again")
             nodes.check()
@@ -64,7 +55,7 @@ def test_a_disk_that_is_nearly_full(nodes, disks, checker, long_run, progress):
 
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("role", ["leader", "follower"])
-def test_a_disk_that_is_full(nodes, disks, checker, long_run, progress, role):
+def test_a_disk_that_is_full(nodes, checker, long_run, progress, role):
     """Something else takes the last byte, again and again. The node waits, and the others go on. With room again it catches up,
     without a restart."""
     drill = Drill(nodes, checker, f"disk-full-{role}", progress, body_bytes=1_000)
@@ -74,13 +65,13 @@ def test_a_disk_that_is_full(nodes, disks, checker, long_run, progress, role):
             full = leader if role == "leader" else next(n for n in nodes.numbers if n != leader)
 
             def fills():
-                wait_until(lambda: disks[full].fill(leave=0) or nodes.leader_of(drill.table) != full, "another node leads")
+                wait_until(lambda: nodes.disks[full].fill(leave=0) or nodes.leader_of(drill.table) != full, "another node leads")
 
             drill.around(f"the {role}'s disk is full", fills, 2.0 if long_run else 0)
             for _ in during(3, 0.1):
-                disks[full].fill(leave=0)
+                nodes.disks[full].fill(leave=0)
             drill.wait_for_progress()
-            disks[full].empty()
+            nodes.disks[full].empty()
             nodes.wait_until_whole()
 
 

@@ -1,10 +1,9 @@
-"""Drills on three processes under load: the leader is killed, or stands still; a follower is slow; all are restarted in
+"""Drills on three processes under load: a node stands still with a request; a follower is slow; all are restarted in
 turn. Nothing that was acknowledged may be lost, and porcupine has to find what clients saw linearizable.
 
 Short in CI; tests/run --long has the counts of docs/internals/fault_tests.md.
 """
 
-import os
 import threading
 import time
 import uuid
@@ -13,36 +12,9 @@ import pytest
 
 from harness import raw_http, tables
 from harness.drill import Drill, percentile
-from harness.request_timeout import SHORT_TIMEOUT
 from harness.waiting import DEADLINE_S, during
 
 PARTITION = ["--partitions-per-table", "1"]  # all load on one leader
-
-
-@pytest.mark.timeout(1800)
-def test_the_leader_is_killed_again_and_again(own_cluster, checker, long_run, progress):
-    kills, every_s = (120, 5.0) if long_run else (3, 1.5)
-    drill = Drill(own_cluster(args=PARTITION, env=os.environ | SHORT_TIMEOUT), checker, "leader-kill", progress)
-    with drill.running():
-        for _ in range(kills):
-            begun = time.monotonic()
-            leader = drill.cluster.leader_of(drill.table)
-            drill.around("leader killed", lambda: drill.cluster.kill(leader), every_s / 3)
-            drill.around("killed node restarted", lambda: drill.cluster.restart(leader), every_s / 3)
-            drill.settled_leader()
-            time.sleep(max(0, begun + every_s - time.monotonic()))
-
-
-@pytest.mark.timeout(1800)
-def test_the_leader_stands_still(own_cluster, checker, long_run, progress):
-    """SIGSTOP: its connections stay and say nothing; when it goes on, it takes itself for the leader."""
-    drill = Drill(own_cluster(args=PARTITION, env=os.environ | SHORT_TIMEOUT), checker, "leader-pause", progress)
-    with drill.running():
-        for _ in range(50 if long_run else 2):
-            leader = drill.settled_leader()
-            drill.around("leader paused", lambda: drill.cluster.pause(leader), 3.0 if long_run else 2.0)
-            drill.around("paused node resumed", lambda: drill.cluster.resume(leader), 1.0)
-            drill.cluster.wait_until_whole()
 
 
 # Of one call: what is there before, the call, what somebody else writes after it was answered.

@@ -6,7 +6,7 @@ import collections
 
 import pytest
 from harness import raw_http, tables
-from harness.large_items import MIB, LargeItems, peak_mib, places
+from harness.large_items import BY_ACTORS, MIB, LargeItems, peak_mib
 from harness.server import dynamodb_client
 from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
@@ -45,13 +45,13 @@ def check_items_index_and_stream(load):
     assert list(counts.values()) == [list(range(load.count + 1))] * len(load.keys)
 
 
-def fill_and_free(nodes, disks):
+def fill_and_free(nodes):
     table = tables.create(nodes.client(attempts=10))
     runaway = LargeItems(nodes, [table], 500, ITEM_BYTES)
     runaway.put_all()
 
     def is_refused():
-        for disk in disks:  # again and again, because the nodes free parts of their logs meanwhile
+        for disk in nodes.disks.values():  # again and again, because the nodes free parts of their logs meanwhile
             disk.fill(leave=(RESERVE_MIB - 4) * MIB)
         if not all(nodes.metric(number, "stator_disk_full") for number in nodes.numbers):
             return False
@@ -68,13 +68,9 @@ def fill_and_free(nodes, disks):
 
 
 @pytest.mark.timeout(1800)
-def test_nodes_stay_within_their_memory_and_their_disks(small_disks, own_nodes, long_run, progress, request):
+def test_nodes_stay_within_their_memory_and_their_disks(own_nodes, long_run, progress, request):
     rounds, disk_mib = (20, 6000) if long_run else (3, 2500)  # a round writes 58 MB of items
-    disks = [small_disks(f"disk-{number}", disk_mib) for number in (1, 2, 3)]
-    homes = places([disk.folder / "data" for disk in disks], MEMORY_MIB)
-    for home, disk in zip(homes, disks, strict=True):
-        home.log = disk.folder.with_suffix(".log")
-    nodes = own_nodes(homes, partitions_per_table=PARTITIONS)
+    nodes = own_nodes(disk_mib=disk_mib, memory_mib=MEMORY_MIB, args=BY_ACTORS, partitions_per_table=PARTITIONS)
 
     def check_memory(phase):
         nodes.check()
@@ -99,7 +95,7 @@ def test_nodes_stay_within_their_memory_and_their_disks(small_disks, own_nodes, 
     check_items_index_and_stream(load)
     check_memory("node 3 has caught up")
 
-    fill_and_free(nodes, disks)
+    fill_and_free(nodes)
     nodes.wait_until_whole()
     check_items_index_and_stream(load)
     check_memory("the disks were full")

@@ -7,7 +7,6 @@ import shutil
 
 import pytest
 from harness import commands, raw_http, regions, tables
-from harness.nodes import Place
 from harness.waiting import during, wait_until
 
 MIB = 1024 * 1024
@@ -26,8 +25,8 @@ def key(name):
 class Site:
     """Three nodes on disks of their own, with a small table named `other`."""
 
-    def __init__(self, nodes, disks):
-        self.nodes, self.disks, self.client = nodes, disks, nodes.client(1, attempts=12)
+    def __init__(self, nodes):
+        self.nodes, self.disks, self.client = nodes, nodes.disks, nodes.client(1, attempts=12)
         tables.create(self.client, name="other")
         self.client.put_item(TableName="other", Item=key("first"))
 
@@ -75,10 +74,8 @@ class Site:
 
 
 @pytest.fixture
-def site(small_disks, own_nodes, tmp_path):
-    disks = {number: small_disks(f"disk-{number}", 500) for number in (1, 2, 3)}
-    flags = ["--disk-reserve", str(RESERVE_MIB), "--cores", "4", "--memory", "512MB"]
-    return Site(own_nodes([Place(disk.folder / "node", tmp_path / f"{n}.log", args=flags) for n, disk in disks.items()]), disks)
+def site(own_nodes):
+    return Site(own_nodes(disk_mib=500, memory_mib=512, args=["--disk-reserve", str(RESERVE_MIB), "--cores", "4"]))
 
 
 def delete_items(site):

@@ -189,14 +189,14 @@ def test_a_finalized_cluster_sends_no_internal_operation_as_json(site):
 def test_an_upgrade_with_a_rollback_loses_nothing(site, progress):
     """The other region stays on the earlier release."""
     site.begin(earlier=True)
-    bank = Bank(site.clients[0], lambda number: site.nodes.client(number + 1, attempts=1), clients=3, accounts=12)
+    bank = Bank(site.nodes, site.clients[0], lambda n: site.nodes.client(n + 1, attempts=1), progress, clients=3, accounts=12).start()
 
     def under_load(change):
         site.write()
         wait_until_equal([site.clients[0], site.peer.client()], TABLE, ConsistentRead=True)
         backup = site.begin_backup()
         change()
-        bank.wait_for_answers(20)
+        bank.wait_for_progress(20)
         restored = site.restore(backup)
         site.write()
         site.check()
@@ -219,5 +219,5 @@ def test_an_upgrade_with_a_rollback_loses_nothing(site, progress):
         under_load(finalize)
         assert scans_in_json() == {True, False}
     finally:
-        bank.finish()
-    bank.check(site.clients[0], progress)
+        bank.stop()
+    bank.check()

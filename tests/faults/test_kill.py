@@ -5,18 +5,16 @@ last restart the table is compared with it.
 """
 
 import random
-import threading
 import time
 
 import pytest
 
 from harness import tables
-from harness.ledger import BODY, Writer, compare, wait_for_answers
+from harness.ledger import BODY, Load
 
 KILLS = 8
 KILLS_LONG = 200
 WRITERS = 8
-ROWS_BETWEEN_KILLS = 200
 
 
 @pytest.mark.timeout(1800)
@@ -24,16 +22,10 @@ def test_acknowledged_writes_survive_kills(own_server, tmp_path, long_run, fault
     moments = random.Random(fault_seed)
     kills = KILLS_LONG if long_run else KILLS
     server = own_server(data_dir=tmp_path / "data")
-    client = server.client(connections=WRITERS)
-    table = tables.create(client, sort_key=True)
-
-    stop = threading.Event()
-    writers = [Writer(number, client, table, stop) for number in range(WRITERS)]
-    for writer in writers:
-        writer.start()
+    load = Load(server, progress, WRITERS).start()
     try:
         for kill in range(1, kills + 1):
-            wait_for_answers(server, writers, ROWS_BETWEEN_KILLS)
+            load.wait_for_progress()
             time.sleep(moments.uniform(0, 0.05))
             server.check()
             server.kill()
@@ -42,22 +34,18 @@ def test_acknowledged_writes_survive_kills(own_server, tmp_path, long_run, fault
             # With two cores, requests are handled in place (actors/replica/turns.h).
             server.args = ["--cores", "8" if kill % 2 else "2"]
             recovery = server.start()
-            answers = sum(writer.ledger.answers for writer in writers)
-            progress(f"kill {kill}/{kills}: {answers} answers so far, serving again after {recovery * 1000:.0f} ms")
-        wait_for_answers(server, writers, ROWS_BETWEEN_KILLS)
+            progress(f"kill {kill}/{kills}: {load.responses} responses so far, serving again after {recovery * 1000:.0f} ms")
+        load.wait_for_progress()
     finally:
-        stop.set()
-        for writer in writers:
-            writer.join()
-    assert [writer.wrong for writer in writers if writer.wrong] == []
+        load.stop()
 
     # Once more, so that what is compared comes from the disk.
     server.kill()
     server.start()
-    compare(server.client(), table, writers, progress)
+    load.check()
     assert server.stop() == 0, "a clean stop after it all"
     server.start()
-    compare(server.client(), table, writers, progress)
+    load.check()
 
 
 def kill_while_it_starts(server, moments):

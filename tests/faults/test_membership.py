@@ -3,17 +3,16 @@ retries, and nothing that was acknowledged is lost."""
 
 import itertools
 import os
-import threading
 import time
-from urllib.parse import urlsplit, urlunsplit
 
 import pytest
 
 from harness import tables
+from harness.balanced import balanced_client
 from harness.cluster import partitions
 from harness.drill import percentile
-from harness.server import dynamodb_client
 from harness.waiting import wait_until
+from harness.workload import Workload
 
 WRITERS = 3
 PAUSE_S = 0.01  # between two writes of one writer: load, not a race for the processor
@@ -21,63 +20,30 @@ BODY = "x" * 400
 WARM_UP_WRITES = 100
 
 
-class Writers:
+class Writers(Workload):
     """boto3 clients that write one new item after the other, each attempt to the next node: what a client behind a load
-    balancer does. A call that fails after the SDK's retries, or answers late, is kept."""
+    balancer does. A call that fails after the SDK's retries fails the test."""
+
+    pause_s, enough = PAUSE_S, WARM_UP_WRITES
 
     def __init__(self, cluster, table):
-        self.cluster = cluster
-        self.table = table
+        super().__init__(cluster, table)
         self.acknowledged = []
-        self.failed = []
         self.took = []  # (moment, seconds), of each write that was acknowledged
-        self._stop = threading.Event()
-        self._threads = [threading.Thread(target=self._write, args=(n,), daemon=True) for n in range(WRITERS)]
-        for thread in self._threads:
-            thread.start()
+        for number in range(WRITERS):
+            # With shared turns, every retry could meet the node that is down.
+            self.repeat(self._write, balanced_client(cluster, itertools.count(), attempts=6), number)
 
-    def _client(self):
-        client = dynamodb_client(self.cluster.endpoints()[0], attempts=6, read_timeout=10)
-        turn = itertools.count()  # its own: with a shared one, every retry could meet the node that is down
-
-        def to_the_next_node(request, **_):
-            ports = self.cluster.ports()
-            parts = urlsplit(request.url)
-            request.url = urlunsplit(parts._replace(netloc=f"127.0.0.1:{ports[next(turn) % len(ports)]}"))
-
-        client.meta.events.register("before-send.dynamodb", to_the_next_node)
-        return client
-
-    def _write(self, number):
-        client = self._client()
-        for turn in itertools.count():
-            if self._stop.is_set():
-                return
-            key = f"w{number}-{turn:06}"
-            begin = time.monotonic()
-            try:
-                client.put_item(TableName=self.table, Item={"pk": {"S": key}, "body": {"S": BODY}})
-            except Exception as error:  # whatever it is, a user would have seen it
-                self.failed.append((key, repr(error)))
-            else:
-                self.acknowledged.append(key)
-                self.took.append((begin, time.monotonic() - begin))
-            time.sleep(PAUSE_S)
-
-    def wait_for_more(self, count=WARM_UP_WRITES):
-        goal = len(self.acknowledged) + count
-        wait_until(lambda: len(self.acknowledged) >= goal, f"{count} more writes")
+    def _write(self, client, number, turn):
+        key, begin = f"w{number}-{turn:06}", time.monotonic()
+        client.put_item(TableName=self.table, Item={"pk": {"S": key}, "body": {"S": BODY}})
+        self.acknowledged.append(key)
+        self.took.append((begin, time.monotonic() - begin))
+        self.responses += 1
 
     def p99(self, since):
         """Seconds, of the writes that began since then."""
         return percentile([seconds for begin, seconds in list(self.took) if begin >= since], 99)
-
-    def finish(self, progress):
-        self._stop.set()
-        for thread in self._threads:
-            thread.join()
-        progress(f"{len(self.acknowledged)} writes, the slowest took {max(seconds for _, seconds in self.took):.2f} s, {len(self.failed)} failed")
-        assert self.failed == []
 
     def check(self):
         """Each node answers with all that was acknowledged."""
@@ -103,10 +69,10 @@ def test_nodes_come_and_go_under_load(own_cluster, long_run, progress):
     cluster = own_cluster(args=["--partitions-per-table", "4"])
     client = cluster.client()
     table = tables.create(client)
-    writers = Writers(cluster, table)
-    writers.wait_for_more()
+    writers = Writers(cluster, table).start()
+    writers.wait_for_progress()
     since = time.monotonic()
-    writers.wait_for_more(3000 if long_run else WARM_UP_WRITES)
+    writers.wait_for_progress(3000 if long_run else WARM_UP_WRITES)
     usual, since = writers.p99(since), time.monotonic()
 
     added = cluster.add()
@@ -119,7 +85,7 @@ def test_nodes_come_and_go_under_load(own_cluster, long_run, progress):
     )
     cluster.wait_until_whole()
     adding, since = writers.p99(since), time.monotonic()
-    writers.wait_for_more()
+    writers.wait_for_progress()
 
     done = cluster.decommission(1)
     leaving = writers.p99(since)
@@ -129,13 +95,13 @@ def test_nodes_come_and_go_under_load(own_cluster, long_run, progress):
     assert replicas_of(status, 4) == 4
     assert all(1 not in partition["replicas"] for partition in partitions(status, table))
     progress(f"p99 of a write {usual * 1000:.0f} ms, while a node is added {adding * 1000:.0f} ms, while one leaves {leaving * 1000:.0f} ms")
-    writers.wait_for_more()
+    writers.wait_for_progress()
 
     # Three nodes for three replicas, one in each zone: none can be spared, and the number of a node never comes back.
     refused = cluster.run("decommission", 2, code=1)
     assert "2 nodes would remain, and partitions have 3 replicas" in refused.stderr
     assert cluster.add("--zone", "b") == 5
-    writers.finish(progress)
+    writers.stop()
     writers.check()
     cluster.stop()
     cluster.start()
@@ -147,12 +113,12 @@ def test_a_rolling_restart_under_load(own_cluster, progress):
     cluster = own_cluster(args=["--partitions-per-table", "4"])
     table = tables.create(cluster.client())
     before = {number: cluster.node(number)["pid"] for number in cluster.numbers}
-    writers = Writers(cluster, table)
-    writers.wait_for_more()
+    writers = Writers(cluster, table).start()
+    writers.wait_for_progress()
     done = cluster.rolling_restart()
     progress(done.stdout.strip())
-    writers.wait_for_more()
-    writers.finish(progress)
+    writers.wait_for_progress()
+    writers.stop()
     assert all(cluster.node(number)["pid"] != pid for number, pid in before.items())
     cluster.wait_until_whole()
     writers.check()
@@ -162,25 +128,25 @@ def test_a_rolling_restart_under_load(own_cluster, progress):
 
 
 @pytest.mark.timeout(900)
-def test_a_dead_nodes_replicas_are_made_anew(own_cluster, progress):
+def test_a_dead_nodes_replicas_are_made_anew(own_cluster):
     cluster = own_cluster(
         nodes=4, args=["--partitions-per-table", "4"], env={**os.environ, "STATOR_REPLACE_DEAD_AFTER": "2"}
     )
     table = tables.create(cluster.client())
     cluster.wait_until_whole()
-    writers = Writers(cluster, table)
-    writers.wait_for_more()
+    writers = Writers(cluster, table).start()
+    writers.wait_for_progress()
     victim = 4  # of two nodes in zone a
     cluster.kill(victim)
     cluster.wait_for(
         lambda s: all(victim not in p["replicas"] and len(p["replicas"]) == 3 and p["leader"] for p in partitions(s, table)),
         "the replicas are elsewhere",
     )
-    writers.wait_for_more()
+    writers.wait_for_progress()
     # The loss of another one is survived: the three that remain hold everything.
     cluster.restart(victim)
     cluster.wait_for(lambda s: replicas_of(s, victim) == 2, "it is a member again, and has its share")
-    writers.finish(progress)
+    writers.stop()
     cluster.wait_until_whole()
     writers.check()
 
@@ -191,12 +157,12 @@ def test_a_new_version_is_written_once_all_read_it(own_cluster, progress):
     next_version = {**os.environ, "STATOR_TEST_FORMAT_MAX": "14"}
     cluster = own_cluster()
     table = tables.create(cluster.client())
-    writers = Writers(cluster, table)
-    writers.wait_for_more()
+    writers = Writers(cluster, table).start()
+    writers.wait_for_progress()
     assert "the cluster writes format 13" in cluster.run("finalize-version").stdout
     cluster.env = next_version
     cluster.restart(1)  # two versions in one cluster
-    writers.wait_for_more()
+    writers.wait_for_progress()
     wait_until(
         lambda: "reads formats up to 13: start it with the new version first"
         in cluster.run("finalize-version", code=None).stderr,
@@ -207,8 +173,8 @@ def test_a_new_version_is_written_once_all_read_it(own_cluster, progress):
     wait_until(
         lambda: "the cluster writes format 14" in cluster.run("finalize-version", code=None).stdout, "all are registered"
     )
-    writers.wait_for_more()
-    writers.finish(progress)
+    writers.wait_for_progress()
+    writers.stop()
     cluster.wait_until_whole()
     writers.check()
 

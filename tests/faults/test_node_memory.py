@@ -3,12 +3,12 @@
 import pytest
 from harness import tables
 from harness.large_items import (
+    BY_ACTORS,
     MIB,
     LargeItems,
     by_purpose,
     in_parallel,
     peak_mib,
-    places,
 )
 from harness.waiting import wait_until
 
@@ -17,8 +17,8 @@ IN_FLIGHT = ("requests", "writes", "replication", "catch_up", "link", "indexes")
 
 
 @pytest.fixture
-def start_nodes(own_nodes, tmp_path):
-    return lambda memory_mib: own_nodes(places([tmp_path / f"node-{number}" for number in (1, 2, 3)], memory_mib), partitions_per_table=16)
+def start_nodes(own_nodes):
+    return lambda memory_mib: own_nodes(memory_mib=memory_mib, args=BY_ACTORS, partitions_per_table=16)
 
 
 @pytest.fixture

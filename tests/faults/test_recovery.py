@@ -41,7 +41,7 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
     client.update_continuous_backups(
         TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True}
     )
-    writers = WritersInOrder(cluster, table, seed=1)
+    writers = WritersInOrder(cluster, table, seed=1).start()
     first = lambda: recovery_of(client, table)["EarliestRestorableDateTime"].timestamp()
     wait_until(lambda: latest(client, table) > first(), "the items were read once")
     begun = latest(client, table)
@@ -57,7 +57,7 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
         cluster.restart(leader)
     ended = time.time()
     wait_until(lambda: latest(client, table) > ended, "the archive follows")
-    writers.finish()
+    writers.stop()
     draw = random.Random(7)
     moments = [draw.randint(int(begun) + 1, int(ended)) for _ in range(50 if long_run else 3)]
     for number, moment in enumerate(moments):
@@ -65,11 +65,11 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
             SourceTableName=table, TargetTableName=f"then-{number}", RestoreDateTime=moment
         )
     for number, moment in enumerate(moments):
-        writers.check(restored(client, f"then-{number}"), moment)
+        writers.check_restored(restored(client, f"then-{number}"), moment)
     for number, arn in enumerate(backups):
         wait_until(lambda arn=arn: is_available(client, arn), "the backup is complete")
         client.restore_table_from_backup(TargetTableName=f"backup-{number}", BackupArn=arn)
-        writers.check(restored(client, f"backup-{number}"))
+        writers.check_restored(restored(client, f"backup-{number}"))
     checked = subprocess.run([BINARY, "backup", "verify", cluster.data_dir / "archive"], check=False, capture_output=True, text=True)
     assert checked.returncode == 0, checked.stdout
     progress(f"{sum(map(len, writers.histories))} writes; {len(moments)} moments and {len(backups)} backups restored")

@@ -10,9 +10,9 @@ def balanced_client(cluster, turns, service="dynamodb", attempts=8):
     client = dynamodb_client(cluster.endpoints()[0], attempts=attempts, read_timeout=10, service=service)
 
     def to_the_next_node(request, **_):
-        ports = cluster.ports()
+        addresses = cluster.addresses()
         parts = urlsplit(request.url)
-        request.url = urlunsplit(parts._replace(netloc=f"127.0.0.1:{ports[next(turns) % len(ports)]}"))
+        request.url = urlunsplit(parts._replace(netloc="{}:{}".format(*addresses[next(turns) % len(addresses)])))
 
     client.meta.events.register(f"before-send.{client.meta.service_model.service_id.hyphenize()}", to_the_next_node)
     return client

@@ -4,7 +4,6 @@ of its own to the list of each account that it changes, so the lists say in whic
 
 import itertools
 import random
-import threading
 import time
 import uuid
 
@@ -13,6 +12,7 @@ import botocore.exceptions
 from harness import tables
 from harness.serializability import CANCELED, DONE, Seen, anomaly
 from harness.waiting import during, wait_until
+from harness.workload import Workload
 
 START = 1000  # of each account
 AMOUNT_MAX = 300
@@ -23,43 +23,24 @@ IN_FLIGHT_S = 5  # the request timeout: a call that a client gave up on may go o
 TIMEOUT_S = 60
 
 
-class Bank:
-    """Its clients run from here to finish(). `client_of_nodes(number)`: makes the boto3 client of one."""
+class Bank(Workload):
+    """`client` creates and checks the tables. `client_of(number)` makes the boto3 client of each of the `clients`."""
 
-    def __init__(self, client, client_of_nodes, *, clients, accounts):
+    pause_s = 0
+
+    def __init__(self, cluster, client, client_of, say, *, clients, accounts):
         names = [tables.create(client, prefix="bank") for _ in range(TABLES)]
-        self.tables = names
+        super().__init__(cluster, names[0], say)
+        self.client, self.tables = client, names
         self.accounts = [(names[number % TABLES], f"account-{number}") for number in range(accounts)]
-        self._stop = threading.Event()
-        self._numbers = itertools.count(1)
-        self._clients = [_Client(self, client_of_nodes(number), number) for number in range(clients)]
+        self.numbers = itertools.count(1)
+        self._clients = [_Client(self, client_of(number), number) for number in range(clients)]
         for one in self._clients:
-            one.start()
+            self.repeat(one.step)
 
-    def next_number(self):
-        return next(self._numbers)
-
-    def stopping(self):
-        return self._stop.is_set()
-
-    def wait_for_answers(self, count):
-        """Until clients have had `count` more answers."""
-        until = sum(one.answers for one in self._clients) + count
-
-        def enough():
-            assert [one.wrong for one in self._clients if one.wrong] == []
-            return sum(one.answers for one in self._clients) >= until
-
-        wait_until(enough, f"{count} more answers")
-
-    def finish(self):
-        self._stop.set()
-        for one in self._clients:
-            one.join()
-
-    def check(self, client, progress):
+    def check(self):
         """The clients have finished: nothing is held, no money is lost or made, and one order explains all that was seen."""
-        assert [one.wrong for one in self._clients if one.wrong] == []
+        client = self.client
         time.sleep(IN_FLIGHT_S)
         items = {(table, name): {"TableName": table, "Key": {"pk": {"S": name}}} for table, name in self.accounts}
 
@@ -75,35 +56,30 @@ class Bank:
         assert balance_of(held.values()) == START * len(self.accounts)
         seen = [one for client in self._clients for one in client.seen]
         outcomes = {outcome: sum(one.outcome == outcome for one in seen) for outcome in {one.outcome for one in seen}}
-        progress(f"{len(seen)} transactions: {outcomes}, {sum(client.whole for client in self._clients)} of them read all accounts")
+        self.say(f"{len(seen)} transactions: {outcomes}, {sum(client.whole for client in self._clients)} of them read all accounts")
         assert anomaly(seen, {account: numbers_of(found) for account, found in held.items()}) is None
         assert outcomes.get(DONE, 0) > 0
 
 
-class _Client(threading.Thread):
+class _Client:
     """One client. Asks again with the same token until it knows the outcome."""
 
     def __init__(self, bank, client, number):
-        super().__init__(daemon=True)
         self.bank, self.client = bank, client
         self.draw = random.Random(number)
-        self.seen, self.answers, self.whole, self.wrong = [], 0, 0, None
+        self.seen, self.whole = [], 0
 
-    def run(self):
-        try:
-            while not self.bank.stopping():
-                one = Seen(number=self.bank.next_number(), begun=time.monotonic())
-                self.seen.append(one)
-                what = self.draw.random()
-                if what < READ_ALL:
-                    self.read(one, self.bank.accounts)
-                elif what < READ_ALL + READ_SOME:
-                    self.read(one, self.draw.sample(self.bank.accounts, self.draw.randint(1, 4)))
-                else:
-                    self.transfer(one, self.draw.sample(self.bank.accounts, self.draw.randint(2, 4)))
-                self.answers += 1
-        except (AssertionError, KeyError, ValueError) as error:  # reported by the test
-            self.wrong = repr(error)
+    def step(self, _turn):
+        one = Seen(number=next(self.bank.numbers), begun=time.monotonic())
+        self.seen.append(one)
+        what = self.draw.random()
+        if what < READ_ALL:
+            self.read(one, self.bank.accounts)
+        elif what < READ_ALL + READ_SOME:
+            self.read(one, self.draw.sample(self.bank.accounts, self.draw.randint(1, 4)))
+        else:
+            self.transfer(one, self.draw.sample(self.bank.accounts, self.draw.randint(2, 4)))
+        self.bank.responses += one.outcome in (DONE, CANCELED)
 
     def transfer(self, one, accounts):
         one.writes = tuple(accounts)

@@ -11,10 +11,9 @@ import re
 import signal
 import subprocess
 
-from harness import raw_http
-from harness.node_logs import NodeLogs
+from harness.base_cluster import BaseCluster
 from harness.ports import FIRST_PORTS
-from harness.server import BINARY, WATCHED, _status_bytes, dynamodb_client
+from harness.server import BINARY, WATCHED
 from harness.waiting import DEADLINE_S, wait_until
 
 
@@ -28,16 +27,14 @@ def with_totals(env, nodes):
     return {**env, **{name: re.sub(r"^[\d.]+", lambda n: f"{float(n[0]) * nodes:.15g}", text) for name, text in sizes.items()}}
 
 
-class Cluster(NodeLogs):
+class Cluster(BaseCluster):
     """One cluster in one folder. Not thread-safe, but for endpoints and clients."""
 
     def __init__(self, data_dir, *, nodes=3, args=(), binary=BINARY, env=None):
+        super().__init__(binary, env)
         self.data_dir = pathlib.Path(data_dir)
         self.size = self._first_size = nodes
         self.args = list(args)
-        self.binary = str(binary)
-        self.env = env
-        self.down = set()  # nodes that a test took down; the others are expected to live
         WATCHED.add(self)
 
     # --- commands ---
@@ -93,6 +90,9 @@ class Cluster(NodeLogs):
         self.size += 1
         return self.numbers[-1]
 
+    def split(self, table):
+        self.run("split", table)
+
     def decommission(self, number):
         """Returns once the node holds nothing any more, and is stopped. The command's outcome, progress in stderr."""
         done = self.run("decommission", number)
@@ -125,28 +125,16 @@ class Cluster(NodeLogs):
             return [node["id"] for node in self.state()["nodes"]]
         return range(1, self.size + 1)
 
-    def endpoint(self, number):
-        return f"http://127.0.0.1:{self.node(number)['port']}"
+    def address(self, number, port="port"):
+        return "127.0.0.1", self.node(number)[port]
 
     def shared_endpoint(self):
         """The one that survives any node."""
         return self.status()["endpoint"]
 
-    def endpoints(self):
-        return [f"http://127.0.0.1:{node['port']}" for node in self.state()["nodes"]]
-
-    def ports(self):
-        return [node["port"] for node in self.state()["nodes"]]
-
     def addresses(self):
-        """(host, port) of each node's API."""
-        return [("127.0.0.1", port) for port in self.ports()]
-
-    def client(self, number=1, **config):
-        return dynamodb_client(self.endpoint(number), **config)
-
-    def streams(self, number=1, **config):
-        return dynamodb_client(self.endpoint(number), service="dynamodbstreams", **config)
+        """Reads the state once, since clients call this while nodes leave."""
+        return [("127.0.0.1", node["port"]) for node in self.state()["nodes"]]
 
     def node_folder(self, number):
         return self.data_dir / f"node-{number}"
@@ -154,8 +142,8 @@ class Cluster(NodeLogs):
     def log_path(self, number):
         return self.node_folder(number) / "stator.log"
 
-    def rss_bytes(self, number):
-        return _status_bytes(self.node(number)["pid"], "VmRSS")
+    def pid(self, number):
+        return self.node(number)["pid"]
 
     # --- looking and waiting ---
 
@@ -203,7 +191,7 @@ def wait_until_applied(cluster, survivor, table):
     """A read cannot show this, since a replica that is behind forwards it. The lag in the status may be from before the writes."""
 
     def applied(number):
-        status = raw_http.request(cluster.node(number)["admin_port"], "GET", "/cluster", None, {}).json()
+        status = cluster.says(number)
         return {one["id"]: one.get("applied", 0) for one in partitions(status, table) if number in one["replicas"]}
 
     others = [applied(number) for number in set(cluster.numbers) - cluster.down - {survivor}]

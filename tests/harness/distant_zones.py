@@ -14,7 +14,6 @@ import sys
 import time
 
 from harness.networks import run, steady_network, why_not
-from harness.nodes import Place
 
 DEVICE = "zones"
 SUBNET = "127.9.0"
@@ -24,7 +23,7 @@ TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
 
 @contextlib.contextmanager
 def distant_zones(round_trip_ms):
-    """Moves this thread, and what it starts, into a network in which the nodes of places() are this far apart."""
+    """Moves this thread, and what it starts, into a network in which the addresses of SUBNET are this far apart."""
     outside = os.readlink("/proc/thread-self/ns/net")
     with steady_network(), open("/dev/net/tun", "r+b", buffering=0) as device:
         assert os.readlink("/proc/thread-self/ns/net") != outside, why_not() or "no network namespace could be made"
@@ -49,10 +48,6 @@ def distant_zones(round_trip_ms):
                 yield
             finally:
                 process.kill()
-
-
-def places(folder, args=()):
-    return [Place(folder / f"node-{number}", link_host=f"{SUBNET}.{number}", args=list(args)) for number in (1, 2, 3)]
 
 
 def delay_packets(device, seconds):

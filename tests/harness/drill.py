@@ -3,7 +3,6 @@ clients keep a history; in the end everything acknowledged has to be there and p
 linearizable.
 """
 
-import contextlib
 import math
 import time
 
@@ -11,41 +10,34 @@ from harness import tables
 from harness.register_clients import HASTY_S, PATIENT_S, RegisterClients
 from harness.steady_writer import SteadyWriter
 from harness.waiting import during, wait_until
+from harness.workload import Workload
 
 SETTLED_S = 0.6  # the same leader for so long: leaders move back to a node that came back
 LOOK_S = 0.05
 
 
-class Drill:
-    """A cluster (harness.cluster.Cluster or harness.nodes.Nodes) of tables with one partition, a table in it, and the load."""
+class Drill(Workload):
+    """A cluster of tables with one partition, a table in it, and the load."""
 
     def __init__(self, cluster, checker, name, say, *, rate=100, timeout=PATIENT_S, body_bytes=100, clients=8, hasty=HASTY_S):
-        self.cluster = cluster
+        super().__init__(cluster, tables.create(cluster.client()), say)
         self.checker = checker
         self.name = name
-        self.say = say
         self.gaps = {}  # what was done: [longest time without an acknowledgement]
-        self.table = tables.create(cluster.client())
         cluster.wait_until_whole()
         self.writer = SteadyWriter(
             self.table, cluster.addresses(), rate=rate, timeout=timeout, body_bytes=body_bytes
         )
         self.registers = RegisterClients(self.table, cluster.addresses(), clients=clients, hasty=hasty)
 
-    @contextlib.contextmanager
-    def running(self):
-        """Load from here to the end of the block; then all checks, if the block came to its end."""
+    def start(self):
         self.writer.start()
         self.registers.start()
-        try:
-            self.wait_for_progress()
-            yield self
-            self.cluster.wait_until_whole()
-            self.wait_for_progress()
-        finally:
-            self.writer.finish()
-            self.registers.stop()
-        self.verify()
+        return self
+
+    def stop(self):
+        self.writer.finish()
+        self.registers.stop()
 
     def wait_for_progress(self, acknowledgements=20):
         """Until so many writes that are sent from now on have been acknowledged."""
@@ -55,12 +47,12 @@ class Drill:
             return sum(int(key) >= sent for _, key, _ in self.writer.acknowledged[earlier:]) >= acknowledgements
 
         wait_until(lambda: enough() or not self.alive(), "writes go on")
-        self.check()
+        self._check_running()
 
     def alive(self):
         return self.registers.is_alive() and self.writer.is_alive()
 
-    def check(self):
+    def _check_running(self):
         self.cluster.check()
         if self.registers.wrong:
             raise self.registers.wrong
@@ -70,18 +62,14 @@ class Drill:
         return settled_leader(self.cluster, self.table, settled)
 
     def around(self, what, event, seconds):
-        """Causes the event, and requires that writes resume while its effect lasts. Takes at least `seconds`.
-
-        The longest time without an acknowledgement depends on the machine, so it is only reported."""
+        """The longest time without an acknowledgement depends on the machine, so it is only reported."""
         begun = time.monotonic()
-        event()
-        self.wait_for_progress()
-        time.sleep(max(0, begun + seconds - time.monotonic()))
+        super().around(what, event, seconds)
         gap = self.writer.longest_gap(begun, time.monotonic())
         self.gaps.setdefault(what, []).append(gap)
-        self.check()
+        self._check_running()
 
-    def verify(self):
+    def check(self):
         """Nothing acknowledged is lost, what was seen is linearizable. The cluster has to be whole."""
         history = self.registers.finish()
         for what, gaps in self.gaps.items():

@@ -24,7 +24,7 @@ CALL_BYTES_MAX = 5 * 1024 * 1024
 class Kinesis:
     """`refuses(record)`: whether a record is refused for now, the others being taken. `away`: every call fails."""
 
-    def __init__(self, refuses=lambda record: False):
+    def __init__(self, refuses=lambda record: False, host="127.0.0.1"):
         self.refuses = refuses
         self.away = False
         self.calls = 0
@@ -56,9 +56,9 @@ class Kinesis:
             def log_message(self, *_):
                 pass
 
-        self.server = MockHttpServer(("127.0.0.1", 0), Handler)
+        self.server = MockHttpServer((host, 0), Handler)
         self.server.daemon_threads = True
-        self.url = f"http://127.0.0.1:{self.server.server_port}"
+        self.url = f"http://{host}:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def _take(self, path, headers, body):

@@ -8,16 +8,11 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import raw_http
-from harness.nodes import Place
 from harness.server import _status_bytes
 from harness.waiting import wait_until
 
 MIB = 1 << 20
-
-
-def places(folders, memory_mib):
-    """With four cores assumed, requests go through the actors."""
-    return [Place(folder, args=["--memory", f"{memory_mib}MB", "--cores", "4"]) for folder in folders]
+BY_ACTORS = ["--cores", "4"]
 
 
 def peak_mib(nodes, number):

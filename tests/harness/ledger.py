@@ -6,12 +6,13 @@ doubt either all of a write or nothing.
 """
 
 import random
-import threading
 
 import botocore.exceptions
 
 from harness import tables
+from harness.server import Server
 from harness.waiting import wait_until
+from harness.workload import Workload
 
 BODY = "x" * 200
 
@@ -29,49 +30,37 @@ class Ledger:
         self.adds_maybe = 0
         self.register_acknowledged = 0
         self.register_last_sent = 0
-        self.answers = 0
 
 
-class Writer(threading.Thread):
-    def __init__(self, number, client, table, stop):
-        super().__init__(name=f"writer-{number}")
-        self.number = number
-        self.client = client
-        self.table = table
-        self.stop = stop
+class Writer:
+    def __init__(self, number, client, load):
+        self.number, self.client, self.load = number, client, load
         self.ledger = Ledger(number)
-        self.wrong = None
         self.random = random.Random(number)
 
     def key(self, name):
         return {"pk": {"S": f"w{self.number}"}, "sk": {"S": name}}
 
-    def run(self):
-        try:
-            turn = 0
-            while not self.stop.is_set():
-                turn += 1
-                self.put_row(f"row-{turn:07}")
-                if turn % 3 == 0:
-                    self.add()
-                if turn % 4 == 0:
-                    self.set_register(turn)
-                if turn % 5 == 0:
-                    self.read_back(f"row-{turn:07}")
-                if turn % 7 == 0:
-                    self.delete_row()
-        except Exception as error:
-            self.wrong = error
+    def step(self, turn):
+        self.put_row(f"row-{turn:07}")
+        if turn % 3 == 0:
+            self.add()
+        if turn % 4 == 0:
+            self.set_register(turn)
+        if turn % 5 == 0:
+            self.read_back(f"row-{turn:07}")
+        if turn % 7 == 0:
+            self.delete_row()
 
     def attempt(self, call, **parameters):
         """True with an answer, False where none came: the write may or may not have happened. Waits while nobody listens."""
-        while not self.stop.is_set():
+        while not self.load.stopping.is_set():
             try:
-                self.answer = call(TableName=self.table, **parameters)
-                self.ledger.answers += 1
+                self.answer = call(TableName=self.load.table, **parameters)
+                self.load.responses += 1
                 return True
             except botocore.exceptions.EndpointConnectionError:
-                self.stop.wait(0.005)  # refused: nothing was sent, so nothing is in doubt
+                self.load.stopping.wait(0.005)  # refused: nothing was sent, so nothing is in doubt
             except botocore.exceptions.ClientError as error:
                 if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
                     raise
@@ -168,15 +157,22 @@ def compare(client, table, writers, progress, *, replicated=False):
     progress(f"{acknowledged} rows acknowledged, {maybe} in doubt, {len(items)} items there")
 
 
-def wait_for_answers(server, writers, count):
-    """Until the writers together have had `count` more answers: a kill then hits a server at work."""
-    goal = sum(writer.ledger.answers for writer in writers) + count
+class Load(Workload):
+    """Writers of a new table, on a single server or spread over the nodes of a cluster."""
 
-    def enough():
-        server.check()
-        wrong = [writer.wrong for writer in writers if writer.wrong]
-        if wrong:
-            raise wrong[0]
-        return sum(writer.ledger.answers for writer in writers) >= goal
+    pause_s, enough = 0, 200
 
-    wait_until(enough, lambda: f"{count} more responses\n{server.log_tail()}", interval=0.005)
+    def __init__(self, cluster, say, writers=6):
+        super().__init__(cluster, tables.create(cluster.client(), sort_key=True), say)
+        self.replicated = not isinstance(cluster, Server)
+        clients = self._clients()
+        self.writers = [Writer(number, clients[number % len(clients)], self) for number in range(writers)]
+        for writer in self.writers:
+            self.repeat(writer.step)
+
+    def _clients(self):
+        return list(map(self.cluster.client, self.cluster.numbers)) if self.replicated else [self.cluster.client()]
+
+    def check(self):
+        for client in self._clients():
+            compare(client, self.table, self.writers, self.say, replicated=self.replicated)

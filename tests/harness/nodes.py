@@ -4,18 +4,18 @@ network of its own, which the launcher (harness/cluster.py) has no flags for.
 
 import contextlib
 import dataclasses
-import json
 import os
 import pathlib
 import signal
 import subprocess
-import urllib.error
-import urllib.request
 
+from harness.base_cluster import BaseCluster
 from harness.cluster import process_runs
-from harness.node_logs import NodeLogs
+from harness.distant_zones import SUBNET, distant_zones
+from harness.networks import TEST, Network
 from harness.ports import free_ports
-from harness.server import BINARY, _status_bytes, dynamodb_client
+from harness.server import BINARY
+from harness.small_disk import SmallDisk
 from harness.waiting import DEADLINE_S, wait_until
 
 
@@ -40,16 +40,16 @@ class Place:
         return f"{self.link_host or self.host}:{self.link_port}"
 
 
-class Nodes(NodeLogs):
+class Nodes(BaseCluster):
     """Nodes 1 to the number of places. Not thread-safe, but for addresses and clients."""
 
     def __init__(self, places, *, binary=BINARY, partitions_per_table=1, init_args=()):
+        super().__init__(binary)
         self.places = [self._with_ports(place) for place in places]
-        self.binary = str(binary)
         self.partitions_per_table = partitions_per_table
         self.init_args = init_args
         self.processes = {}
-        self.down = set()  # nodes that a test took down; the others are expected to live
+        self.network, self.disks, self.spares = None, {}, []  # see prepared_nodes()
 
     @staticmethod
     def _with_ports(place):
@@ -64,13 +64,26 @@ class Nodes(NodeLogs):
         """Starts all, makes one cluster of them, and returns once it is whole."""
         for number in self.numbers:
             self.launch(number)
-        peers = ",".join(place.link_address for place in self.places)
-        done = subprocess.run(
-            [*self.places[0].before, self.binary, "cluster", "init", "--peers", peers, *self.init_args],
-            capture_output=True, text=True, timeout=DEADLINE_S,
-        )
-        assert done.returncode == 0, done.stdout + done.stderr + self.log_tail()
+        self._run("init", *self.init_args)
         self.wait_until_whole()
+
+    def _run(self, *words):
+        peers = ",".join(place.link_address for place in self.places)
+        command = [*self.places[0].before, self.binary, "cluster", *words, "--peers", peers]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S)
+        assert done.returncode == 0, done.stdout + done.stderr + self.log_tail()
+
+    def stop(self):
+        self.terminate(*self._running())
+
+    def add(self):
+        """Starts a spare node, which joins. Returns its number once it serves."""
+        self.places.append(self._with_ports(self.spares.pop(0)))
+        self.restart(len(self.places))
+        return len(self.places)
+
+    def split(self, table):
+        self._run("split", table)
 
     def command(self, number):
         place = self._place(number)
@@ -89,7 +102,7 @@ class Nodes(NodeLogs):
         with open(self.log_path(number), "ab") as log:
             self.processes[number] = subprocess.Popen(
                 self.command(number), stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
-                env=os.environ | {"STATOR_DRAIN_DELAY": "0"} | place.environment,
+                env=(self.env or os.environ) | {"STATOR_DRAIN_DELAY": "0"} | place.environment,
             )
         self.down.discard(number)
 
@@ -147,44 +160,16 @@ class Nodes(NodeLogs):
         place = self._place(number)
         return place.log or place.folder.with_name(place.folder.name + ".log")
 
-    def addresses(self):
-        """(host, port) of each node's API."""
-        return [(place.host, place.port) for place in self.places]
+    def node_folder(self, number):
+        return self._place(number).folder
 
-    def client(self, number=1, **config):
-        place = self._place(number)
-        return dynamodb_client(f"http://{place.host}:{place.port}", **config)
+    def address(self, number, port="port"):
+        return self._place(number).host, getattr(self._place(number), port)
 
-    def rss_bytes(self, number):
-        return _status_bytes(self.processes[number].pid, "VmRSS")
+    def pid(self, number):
+        return self.processes[number].pid
 
     # --- looking and waiting ---
-
-    def _ask(self, number, path):
-        """(status, body) of the admin port; None where it does not answer."""
-        place = self._place(number)
-        try:
-            with urllib.request.urlopen(f"http://{place.host}:{place.admin_port}{path}", timeout=DEADLINE_S) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
-        except OSError:
-            return None
-
-    def ready(self, number):
-        answer = self._ask(number, "/readyz")
-        return answer is not None and answer[0] == 200
-
-    def says(self, number):
-        """What one node knows of the cluster; None where it does not answer."""
-        answer = self._ask(number, "/cluster")
-        return json.loads(answer[1]) if answer and answer[0] == 200 else None
-
-    def metric(self, number, name):
-        """The value of one series, by its whole name."""
-        answer = self._ask(number, "/metrics")
-        assert answer is not None, f"node {number} says nothing\n{self.log_tail()}"
-        return next(float(line.rpartition(" ")[2]) for line in answer[1].splitlines() if line.rpartition(" ")[0] == name)
 
     def _running(self):
         return [number for number in self.numbers if number not in self.down]
@@ -198,11 +183,12 @@ class Nodes(NodeLogs):
         assert not ended, f"nodes {ended} ended by themselves\n{self.log_tail()}"
 
     def wait_until_whole(self, deadline=DEADLINE_S):
-        """Every node is ready and knows the leader of each partition, none lags behind."""
-        wait_until(lambda: self._ended() or self._is_whole(), "the cluster is whole", deadline)
+        """Every node is ready and knows the leader of each partition, none lags behind. Returns the status."""
+        status = wait_until(lambda: self._ended() or self._status_if_whole(), "the cluster is whole", deadline)
         self.check()
+        return status
 
-    def _is_whole(self):
+    def _status_if_whole(self):
         for number in self.numbers:
             told = self.says(number) if self.ready(number) else None
             if told is None or told["metadata"]["leader"] is None or len(told["nodes"]) != len(self.places):
@@ -214,7 +200,7 @@ class Nodes(NodeLogs):
                 replicas = min(len(self.places), 3)
                 if partition["leader"] is None or len(partition["replicas"]) != replicas or partition.get("lag_entries"):
                     return False
-        return True
+        return told
 
     def leaders_of(self, table, of=None):
         """For each node asked that answers: the node that it takes for the leader of the table's first partition."""
@@ -235,3 +221,31 @@ class Nodes(NodeLogs):
             return len(said) == len(asked) and len(set(said.values())) == 1 and said[asked[0]]
 
         return wait_until(agreed, lambda: f"all agree on the leader of {table}: {self.leaders_of(table, asked)}\n{self.log_tail()}")
+
+
+@contextlib.contextmanager
+def prepared_nodes(folder, count=3, *, args=(), round_trip_ms=None, own_networks=False, disk_mib=0, memory_mib=0, spares=0, **options):
+    """Yields Nodes that are ready to start, and ends them afterwards. tests/README.md describes the options."""
+    assert round_trip_ms is None or not own_networks, "only nodes in one network can be delayed"
+    args = [*args, *(["--memory", f"{memory_mib}MB"] if memory_mib else [])]
+    with contextlib.ExitStack() as stack:
+        if round_trip_ms is not None:
+            stack.enter_context(distant_zones(round_trip_ms))
+        network = stack.enter_context(contextlib.closing(Network(count + spares))) if own_networks else None
+        places, disks = [], {}
+        for number in range(1, count + spares + 1):
+            places.append(place := Place(folder / f"node-{number}", folder / f"node-{number}.log", args=list(args)))
+            if round_trip_ms is not None:
+                place.link_host = f"{SUBNET}.{number}"
+            if network:
+                place.host, place.before = network.host(number), network.within(number)
+                place.port, place.admin_port, place.link_port = 8000, 8100, 8200
+            if disk_mib:
+                disks[number] = stack.enter_context(contextlib.closing(SmallDisk(folder / f"disk-{number}", disk_mib)))
+                place.folder = disks[number].folder / "node"
+        nodes = Nodes(places[:count], **options)
+        nodes.network, nodes.disks, nodes.spares = network, disks, places[count:]
+        if network:
+            nodes.test_host = network.host(TEST)
+        stack.callback(nodes.end)
+        yield nodes

@@ -7,11 +7,8 @@ import time
 
 from harness import tables
 from harness.cluster import partitions
-from harness.stream_reader import rebuilt
-from harness.stream_writers import Writers
+from harness.stream_writers import BOTH, Writers
 from harness.waiting import wait_until
-
-BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 
 
 class StreamProgram:
@@ -42,7 +39,7 @@ def follow_through_faults(cluster, start):
     arn = client.describe_table(TableName=table)["Table"]["LatestStreamArn"]
     program = start(table, arn)
     try:
-        writers = Writers(cluster, table, seed=5)
+        writers = Writers(cluster, table, seed=5).start()
         wait_until(lambda: program.records, "the program has begun to read")
         cluster.run("split", table)
         # Not the node that a program with one endpoint knows.
@@ -50,19 +47,10 @@ def follow_through_faults(cluster, start):
         cluster.kill(leader)
         time.sleep(1)
         cluster.restart(leader)
-        writers.finish()
+        writers.stop()
         cluster.wait_until_whole()
-        held = {item["pk"]["S"]: item for item in tables.scan_all(client, table, ConsistentRead=True)}
-
-        def is_there():
-            try:
-                return rebuilt(list(program.records)) == held
-            except (AssertionError, KeyError):  # a shard is behind another one
-                return False
-
-        wait_until(lambda: is_there() or program.process.poll() is not None, "the records make the table", interval=0.2)
+        wait_until(lambda: writers.is_rebuilt_by(program.records) or program.process.poll() is not None, "it has all", interval=0.2)
         assert program.process.poll() is None, "the program has ended"
-        assert rebuilt(list(program.records)) == held
         return list(program.records)
     finally:
         program.end()

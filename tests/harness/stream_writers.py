@@ -1,34 +1,52 @@
 """Writers of a table whose stream is followed while things go wrong."""
 
-from harness.writer_threads import WriterThreads
+import contextlib
+import functools
+import itertools
+import random
 
+from botocore.exceptions import BotoCoreError, ClientError
+
+from harness import tables
+from harness.balanced import balanced_client
+from harness.stream_reader import rebuilt
+from harness.workload import Workload
+
+BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 WRITERS = 3
 KEYS = 60  # of each writer
 
 
-class Writers(WriterThreads):
-    """Puts, updates and deletions that do not end. Each item is one writer's."""
+class Writers(Workload):
+    """Puts, updates and deletions, which may fail. Each item is one writer's. Each node in `pinned` gets one more writer."""
 
-    def __init__(self, cluster, table, seed):
-        self.failed, self.writes = [], 0
-        super().__init__(cluster, table, seed, WRITERS)
+    def __init__(self, cluster, table, seed, pinned=()):
+        super().__init__(cluster, table)
+        turns = itertools.count()
+        clients = [balanced_client(cluster, turns) for _ in range(WRITERS)]
+        for number, client in enumerate([*clients, *map(cluster.client, pinned)]):
+            self.repeat(self._write, client, number, random.Random(seed + number))
 
-    def _write(self, client, number, turn, draw):
-        key = {"pk": {"S": f"w{number}-{draw.randrange(KEYS)}"}}
-        try:
-            choice = draw.random()
+    def _write(self, client, number, draw, turn):
+        key, choice = {"pk": {"S": f"w{number}-{draw.randrange(KEYS)}"}}, draw.random()
+        with contextlib.suppress(BotoCoreError, ClientError):
             if choice < 0.2:
                 client.delete_item(TableName=self.table, Key=key)
             elif choice < 0.5:
                 client.put_item(TableName=self.table, Item={**key, "turn": {"N": str(turn)}})
             else:
-                client.update_item(
-                    TableName=self.table,
-                    Key=key,
-                    UpdateExpression="ADD #count :one",
-                    ExpressionAttributeNames={"#count": "count"},
-                    ExpressionAttributeValues={":one": {"N": "1"}},
-                )
-            self.writes += 1
-        except Exception as error:  # noqa: BLE001 - whatever it is, a user would have seen it
-            self.failed.append(repr(error))
+                one = {":one": {"N": "1"}}
+                client.update_item(TableName=self.table, Key=key, UpdateExpression="ADD n :one", ExpressionAttributeValues=one)
+            self.responses += 1
+
+    def items(self):
+        return {item["pk"]["S"]: item for item in tables.scan_all(self.cluster.client(), self.table, ConsistentRead=True)}
+
+    _final_items = functools.cached_property(items)
+
+    def is_rebuilt_by(self, records):
+        """The writers have stopped, so the table is scanned only once."""
+        try:
+            return rebuilt(list(records)) == self._final_items
+        except (AssertionError, KeyError):  # a shard is behind another one
+            return False

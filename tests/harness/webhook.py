@@ -14,7 +14,7 @@ def names(records):
 class Webhook:
     """Takes events. `answer(event)`: status and body of each answer."""
 
-    def __init__(self, answer=lambda event: (200, "")):
+    def __init__(self, answer=lambda event: (200, ""), host="127.0.0.1"):
         self.events = []
         hook = self
 
@@ -30,9 +30,12 @@ class Webhook:
             def log_message(self, *_):
                 pass
 
-        self.server = MockHttpServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}/2015-03-31/functions/function/invocations"
+        self.server = MockHttpServer((host, 0), Handler)
+        self.url = f"http://{host}:{self.server.server_port}/2015-03-31/functions/function/invocations"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def records(self):
+        return [record for _, _, records in self.events for record in records]
 
     def names(self, status=200):
         return [name for _, said, records in self.events if said == status for name in names(records)]

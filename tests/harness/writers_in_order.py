@@ -1,19 +1,24 @@
 """Writers whose history is known, to check what a backup has: each has items of its own, and makes one change after the other,
 repeated until it is acknowledged. So of each writer a table has the first changes, up to one of them, at any moment."""
 
+import itertools
+import random
 import time
 
-from harness.writer_threads import WriterThreads
+from harness.balanced import balanced_client
+from harness.workload import Workload
 
 KEYS = 30  # of each writer; few, so that items are changed and deleted again and again
 
 
-class WritersInOrder(WriterThreads):
+class WritersInOrder(Workload):
     def __init__(self, cluster, table, seed, writers=3):
         self.histories = [[] for _ in range(writers)]  # (begun, acknowledged, key, value or None)
-        super().__init__(cluster, table, seed, writers)
+        super().__init__(cluster, table)
+        for number in range(writers):
+            self.repeat(self._write, balanced_client(cluster, itertools.count(number)), number, random.Random(seed + number))
 
-    def _write(self, client, number, turn, draw):
+    def _write(self, client, number, draw, turn):
         key, value = f"w{number}-{draw.randrange(KEYS)}", None if draw.random() < 0.2 else turn
         begun = time.time()
         while True:
@@ -26,8 +31,9 @@ class WritersInOrder(WriterThreads):
             except Exception:  # noqa: BLE001 - nobody leads for a moment; the same change once more
                 time.sleep(0.05)
         self.histories[number].append((begun, time.time(), key, value))
+        self.responses += 1
 
-    def check(self, items, moment=None, slack=0.01):
+    def check_restored(self, items, moment=None, slack=0.01):
         """That the items are the table as it was at one moment; at `moment` (seconds since 1970), where that is known.
         `slack`: by how much this clock and the servers' may differ."""
         held = {item["pk"]["S"]: int(item["turn"]["N"]) for item in items}

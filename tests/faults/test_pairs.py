@@ -1,0 +1,306 @@
+"""Workloads meet faults. Each workload has to make progress during and after each fault, and to pass its check in the end.
+
+CI runs a fixed selection that has every workload and every fault. The long tier repeats it many times, and adds test_all_pairs.
+"""
+
+import collections
+import functools
+import itertools
+import json
+import os
+import random
+import shutil
+
+import pytest
+from harness import commands, kinesis, tables
+from harness.balanced import balanced_client
+from harness.bank import Bank
+from harness.cluster import partitions
+from harness.drill import Drill
+from harness.ledger import Load
+from harness.request_timeout import short_request_timeout  # noqa: F401
+from harness.stream_reader import StreamReader
+from harness.stream_writers import BOTH, Writers
+from harness.waiting import wait_until
+from harness.webhook import Webhook
+
+RESERVE_MIB = 32
+HALF_RESERVE_BYTES = RESERVE_MIB * 1024 * 1024 // 2
+JOINS_MAX, SPLITS_MAX = 2, 10
+
+
+def registers(run):
+    return Drill(run.cluster, run.request.getfixturevalue("checker"), run.request.node.name, run.say)
+
+
+def ledger(run):
+    load = Load(run.cluster, run.say)
+    load.enough = 60
+    return load
+
+
+def bank(run):
+    def client_of(number):
+        """Half of the clients stay with one node, and the others repeat their tokens at the next."""
+        if number % 2:
+            return balanced_client(run.cluster, itertools.count(number), attempts=1)
+        return run.cluster.client(number % 3 + 1, read_timeout=5)
+
+    clients, accounts = (50, 100) if run.is_long else (6, 9)
+    return Bank(run.cluster, run.cluster.client(), client_of, run.say, clients=clients, accounts=accounts)
+
+
+class FollowedWriters(Writers):
+    pause_s, enough = 0.02, 30
+
+    def __init__(self, run, **options):
+        # The writers that call all nodes in turn hang at a silent node, but one of two pinned writers continues.
+        super().__init__(run.cluster, tables.create(run.cluster.client(), **options), run.seed, pinned=(1, 2))
+
+
+class Stream(FollowedWriters):
+    """A reader gets each change once, and in order for each item."""
+
+    def __init__(self, run):
+        super().__init__(run, StreamSpecification=BOTH)
+        arn = self.cluster.client().describe_table(TableName=self.table)["Table"]["LatestStreamArn"]
+        turns = (turn for turn in itertools.count() if turn % len(self.cluster.numbers) + 1 != run.victim)
+        self.new_reader = functools.partial(StreamReader, [balanced_client(self.cluster, turns, "dynamodbstreams")], arn)
+        self.reader = self.new_reader()
+
+    def wait_for_progress(self, count=None):
+        before = len(self.reader.records)
+        super().wait_for_progress(count)
+        self.reader.read_until(before + 1)
+
+    def check_reader(self, reader):
+        reader.read_out()
+        reader.check_order()
+        assert reader.table() == self.items()
+
+    def check(self):
+        self.check_reader(self.reader)
+        self.check_reader(self.new_reader())
+        restart_all(self.cluster)
+        self.check_reader(self.new_reader())
+
+
+class Trigger(FollowedWriters):
+    """A webhook gets each change, in order for each item."""
+
+    def __init__(self, run):
+        super().__init__(run, StreamSpecification=BOTH)
+        self.hook = Webhook(host=self.cluster.test_host)
+        run.request.addfinalizer(self.hook.close)
+        self.command("create", self.table, "--webhook", self.hook.url, "--timeout", "5")
+
+    def command(self, *words):
+        done = commands.run("trigger", *words, "--endpoint", ",".join(self.cluster.endpoints()))
+        assert done.returncode == 0, done.stdout
+        return done.stdout
+
+    def wait_for_progress(self, count=None):
+        before = len(self.hook.events)
+        super().wait_for_progress(count)
+        wait_until(lambda: len(self.hook.events) > before + 20, "the webhook gets more events")
+
+    def check(self):
+        wait_until(lambda: self.is_rebuilt_by(self.hook.records()), "the webhook has all changes", interval=0.2)
+        assert len(json.loads(self.command("status", "--output", "json"))) == 1
+
+
+class Destination(FollowedWriters):
+    """A Kinesis data stream gets each change, in order for each item."""
+
+    def __init__(self, run):
+        self.stream = kinesis.Kinesis(host=run.cluster.test_host)
+        run.request.addfinalizer(self.stream.close)
+        run.cluster.env = os.environ | kinesis.KEYS | {"STATOR_KINESIS_ENDPOINT": self.stream.url}
+        restart_all(run.cluster)
+        super().__init__(run)
+        client = self.cluster.client()
+        client.enable_kinesis_streaming_destination(TableName=self.table, StreamArn=kinesis.ARN)
+
+        def is_active():
+            (one,) = client.describe_kinesis_streaming_destination(TableName=self.table)["KinesisDataStreamDestinations"]
+            return one["DestinationStatus"] == "ACTIVE"
+
+        wait_until(is_active, "the destination is active")
+
+    def wait_for_progress(self, count=None):
+        before = len(self.stream.records)
+        super().wait_for_progress(count)
+        wait_until(lambda: len(self.stream.records) > before + 100, "the stream gets more records")
+
+    def check(self):
+        wait_until(lambda: self.is_rebuilt_by(self.stream.changes()), "the stream has all changes", interval=0.2)
+        assert self.stream.violations == []
+
+
+def restart_all(cluster):
+    cluster.stop()
+    cluster.restart(*cluster.numbers)
+    cluster.wait_until_whole()
+
+
+def kill(run):
+    run.hold(run.leader(), run.cluster.kill, run.cluster.restart, seconds=0.5)
+
+
+def pause(run):
+    """The leader's connections stay open, and it continues as if it still led."""
+    run.hold(run.leader(), run.cluster.pause, run.cluster.resume)
+
+
+def wipe(run):
+    """Every node loses its folder in turn, so the new copies have to form a majority, and none of the first remains."""
+    cluster = run.cluster
+
+    def lose_folder(number):
+        cluster.kill(number)
+        shutil.rmtree(cluster.node_folder(number))
+
+    for number in cluster.numbers:
+        incarnation = cluster.node_folder(number) / "INCARNATION"
+        before = incarnation.read_text()
+        status = run.hold(number, lose_folder, cluster.restart, seconds=0)
+        assert incarnation.read_text() != before
+        if len(cluster.numbers) == 3:
+            assert all(sorted(one["replicas"]) == [1, 2, 3] for one in partitions(status, run.workload.table))
+
+
+def split(run):
+    if run.counts["split"] <= SPLITS_MAX:
+        run.cluster.split(run.draw.choice(run.workload.tables))
+        run.cluster.wait_until_whole()
+
+
+def join(run):
+    if run.counts["join"] <= JOINS_MAX:
+        run.cluster.add()
+        run.cluster.wait_until_whole()
+
+
+def fill_disk(run):
+    """The leader's free space falls below its reserve."""
+    disks = run.cluster.disks
+
+    def fill(number):
+        wait_until(lambda: disks[number].fill(leave=HALF_RESERVE_BYTES) or run.cluster.metric(number, "stator_disk_full"), "no room")
+
+    run.hold(run.leader(), fill, lambda number: disks[number].empty(), seconds=0.5)
+
+
+def break_network(cause, seconds=2):
+    def fault(run):
+        network = run.cluster.network
+        run.hold(run.leader(), functools.partial(cause, network), lambda _: network.heal(), seconds)
+
+    return fault
+
+
+CUTS = {
+    "isolate": break_network(lambda network, leader: network.isolate(leader, from_clients=True)),
+    "cut_peers": break_network(lambda network, leader: network.isolate(leader, from_clients=False)),
+    "cut_one": break_network(lambda network, leader: network.cut(leader, leader % 3 + 1)),
+    "deafen": break_network(lambda network, leader: network.deafen(leader)),
+    "mute": break_network(lambda network, leader: network.mute(leader)),
+    "lose_packets": break_network(lambda network, _: network.lose(10), seconds=5),
+}
+FAULTS = {fault.__name__: fault for fault in (kill, pause, wipe, split, join, fill_disk)} | CUTS
+WORKLOADS = {"registers": registers, "ledger": ledger, "bank": bank, "stream": Stream, "trigger": Trigger, "kinesis": Destination}
+
+
+class Run:
+    """One workload on one cluster, with a sequence of faults."""
+
+    def __init__(self, request, seed, is_long, say):
+        self.request, self.seed, self.is_long, self.say = request, seed, is_long, say
+        self.draw, self.counts, self.turns = random.Random(seed), collections.Counter(), itertools.count()
+        self.cluster = self.workload = self.fault = self.victim = None
+
+    def start_cluster(self, faults, partition_count, options):
+        """Uses the launcher, unless the options or the faults need more than it offers."""
+        if CUTS.keys() & faults:
+            options |= {"own_networks": True}
+        if "fill_disk" in faults:
+            options |= {"disk_mib": 1000 if self.is_long else 160, "args": ["--disk-reserve", str(RESERVE_MIB)]}
+        if not options:
+            return self.request.getfixturevalue("own_cluster")(args=["--partitions-per-table", partition_count])
+        spares = min(faults.count("join"), JOINS_MAX)
+        return self.request.getfixturevalue("own_nodes")(partitions_per_table=partition_count, spares=spares, **options)
+
+    def __call__(self, workload, faults, long_rounds, partition_count=1, **options):
+        faults = faults * (long_rounds if self.is_long else 1)
+        self.cluster = self.start_cluster(faults, partition_count, options)
+        self.workload = WORKLOADS[workload](self)
+        self.cluster.wait_until_whole()
+        with self.workload.running():
+            for fault in faults:
+                print(f"{workload} meets {fault}")
+                self.fault = fault
+                self.counts[fault] += 1
+                FAULTS[fault](self)
+
+    def leader(self):
+        """The leader of a random table. Its partitions take turns."""
+        table = self.draw.choice(self.workload.tables)
+        first = self.workload.settled_leader() if isinstance(self.workload, Drill) else self.cluster.leader_of(table)
+        leaders = [one["leader"] or first for one in partitions(self.cluster.says(first), table)]
+        return leaders[next(self.turns) % len(leaders)]
+
+    def hold(self, victim, cause, repair, seconds=2):
+        """The fault lasts until the workload has made progress, and at least for about `seconds`. Returns the status after it."""
+        seconds *= self.draw.uniform(0.25, 3) if self.is_long else self.draw.uniform(0.8, 1.2)
+        self.victim = victim
+        self.workload.around(self.fault, lambda: cause(victim), seconds)
+        self.workload.around(f"after {self.fault}", lambda: repair(victim), min(seconds, 0.5))
+        self.victim = None
+        return self.cluster.wait_until_whole()
+
+
+@pytest.fixture
+def run(request, fault_seed, long_run, progress):
+    return Run(request, fault_seed, long_run, progress)
+
+
+def case(name, faults, long_rounds, **options):
+    """The name begins with that of a workload."""
+    return pytest.param({"workload": name.partition("-")[0], "faults": faults, "long_rounds": long_rounds, **options}, id=name)
+
+
+DRILLS = [
+    case("registers-kills", ["kill"] * 3, 40),
+    case("registers-pauses", ["pause"] * 2, 25),
+    case("registers-network", list(CUTS), 50),
+    # Many entries and rounds of confirmation are in flight when the leader stops, and followers vouch for their reads.
+    case("registers-distance", ["pause", "kill"], 20, round_trip_ms=20),
+]
+FEATURES = [
+    case("ledger", ["wipe", "join"], 2, partition_count=3),
+    case("bank", ["kill", "split", "pause", "isolate", "cut_peers", "fill_disk"], 40),
+    case("stream", ["kill", "split", "kill", "wipe"], 10),
+    case("trigger", ["kill", "split", "kill"], 3, partition_count=2),
+    case("kinesis", ["kill", "split", "kill"], 3, partition_count=2),
+]
+
+
+def test_ci_has_every_workload_and_every_fault():
+    selected = [one.values[0] for one in DRILLS + FEATURES]
+    assert {one["workload"] for one in selected} == set(WORKLOADS)
+    assert {fault for one in selected for fault in one["faults"]} == set(FAULTS)
+
+
+@pytest.mark.parametrize("selected", DRILLS)
+def test_histories_stay_linearizable(run, selected):
+    run(**selected)
+
+
+@pytest.mark.parametrize("selected", FEATURES)
+def test_a_feature_survives(run, selected):
+    run(**selected)
+
+
+@pytest.mark.parametrize("workload", ["registers", "ledger", "bank", "stream"])
+def test_all_pairs(run, workload):
+    run(workload, run.draw.sample(list(FAULTS), len(FAULTS)), long_rounds=2, memory_mib=512)
