@@ -1,5 +1,6 @@
 """`stator copy` between two servers. A proxy plays the parts of DynamoDB that Stator lacks; faults/test_copy_kills.py has the kills."""
 
+import functools
 import itertools
 import json
 import shutil
@@ -7,8 +8,9 @@ import subprocess
 import time
 
 import pytest
-from harness import commands, tables
+from harness import commands, raw_http, table_kinds, tables
 from harness.access import Access, allow
+from harness.round_trip import difference, read_content
 from harness.server import BINARY
 from harness.service_proxy import Refusal, in_turn, refusing
 from harness.table_copy import STREAM, Copy, TableCopy, contents, numbered, server_pair
@@ -58,6 +60,18 @@ def test_definitions_and_items_are_copied(copy):
     assert copy.new.describe_time_to_live(TableName=name)["TimeToLiveDescription"]["AttributeName"] == "until"
     assert not copy.state_file.exists()
     assert copy.run(name, "--verify").count("no differences") == 2
+
+
+def test_every_kind_of_table_is_copied(copy, servers):
+    names = dict(table_kinds.create_all(copy.old))
+    assert "warning" not in copy.run(*names)
+
+    def differences(name):
+        source, target = (read_content(functools.partial(raw_http.call, server.port), name) for server in servers)
+        return difference(target, source, ignored=("stream",))
+
+    wait_until(lambda: not any(map(differences, names)), lambda: str({name: differences(name) for name in names}))
+    assert copy.run(*names, "--verify").count("no differences") == len(names) + 1
 
 
 @pytest.mark.parametrize("role", ["HASH", "INLINE_FILTER"])

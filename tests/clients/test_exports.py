@@ -9,9 +9,10 @@ import os
 import re
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from harness import tables
+from harness import table_kinds, tables
 from harness.option_pairs import in_pairs, label
 from harness.server import BINARY
 from harness.waiting import WAKE_UP_DEADLINE_S, wait_until
@@ -32,6 +33,13 @@ ITEMS = [
     for number in range(40)
 ]
 SORTED = {"sort_key": True, "sort_type": "N"}
+ONLY_KEYS = {"ProjectionExpression": "pk"}
+ONLY_CHANGED = {
+    "KeyConditionExpression": "pk = :key",
+    "FilterExpression": "attribute_exists(#v)",
+    "ExpressionAttributeNames": {"#v": "v"},
+    "ExpressionAttributeValues": {":key": {"S": "changed"}},
+}
 
 
 def by_key(items):
@@ -156,6 +164,10 @@ def test_a_reader_of_the_services_exports_reads_them(server, bucket):
     assert (list(seventh["all"]["l"]), list(seventh["set"])) == ([None, False, decimal.Decimal("-1.5")], [1, decimal.Decimal("2.5")])
 
 
+def server_time(client):
+    return client.describe_table(TableName=tables.create(client))["Table"]["CreationDateTime"].timestamp()
+
+
 def test_what_changed_between_two_moments(own_server, tmp_path):
     """The server's clock goes ahead, since a window has at least 15 minutes."""
     clock = WallClock(tmp_path, 1)
@@ -187,11 +199,7 @@ def test_what_changed_between_two_moments(own_server, tmp_path):
         client.delete_item(TableName=table, Key={"pk": {"S": key}})
     time.sleep(1)
     clock.set("-1000")
-
-    def server_time():
-        return client.describe_table(TableName=tables.create(client))["Table"]["CreationDateTime"].timestamp()
-
-    wait_until(lambda: server_time() > begin + 950, "the server's clock has passed the end of the window", interval=0.5)
+    wait_until(lambda: server_time(client) > begin + 950, "the server's clock has passed the end of the window", interval=0.5)
     put("same", "later")
     window = {"ExportFromTime": begin, "ExportToTime": begin + 950}
     described = export(client, table, ExportType="INCREMENTAL_EXPORT", IncrementalExportSpecification=window)
@@ -204,21 +212,73 @@ def test_what_changed_between_two_moments(own_server, tmp_path):
         "deleted": (item("deleted", "old"), None),
     }
     assert all(begin <= int(line["Metadata"]["WriteTimestampMicros"]["N"]) / 1e6 < begin + 950 for line in records.values())
-    views = ["NEW_IMAGE", "NEW_AND_OLD_IMAGES"]
-    for case in in_pairs(form=["DYNAMODB_JSON", "ION"], view=views, prefix=["", "a", "a/b"], only_keys=[False, True]):
-        options = {"ExportFormat": case["form"], "IncrementalExportSpecification": window | {"ExportViewType": case["view"]}}
-        options |= {"S3Prefix": case["prefix"]} if case["prefix"] else {}
-        options |= {"FilterSpecification": {"ProjectionExpression": "pk"}} if case["only_keys"] else {}
+    for case in export_options(client):
+        options = {field: value for field, value in case.items() if value}
+        options["IncrementalExportSpecification"] = window | {"ExportViewType": options.pop("ExportViewType")}
         files = data_files(bucket, export(client, table, ExportType="INCREMENTAL_EXPORT", **options))
-        assert all(file.is_relative_to(bucket / case["prefix"] / "AWSDynamoDB") for file in files), label(case)
+        assert all(file.is_relative_to(bucket / case["S3Prefix"] / "AWSDynamoDB") for file in files), label(case)
         records = [line for file in files for line in gzip.decompress(file.read_bytes()).decode().splitlines()]
-        assert {line.startswith("$ion_1_0") for line in records} == {case["form"] == "ION"}, label(case)
-        old = {"OldImage"} if case["view"] == "NEW_AND_OLD_IMAGES" else set()
+        assert {line.startswith("$ion_1_0") for line in records} == {case["ExportFormat"] == "ION"}, label(case)
+        old = {"OldImage"} if case["ExportViewType"] == "NEW_AND_OLD_IMAGES" else set()
         found = {re.search("changed|deleted|new", line)[0]: set(re.findall(r"\w+Image", line)) for line in records}
-        assert found == {"changed": {"NewImage"} | old, "new": {"NewImage"}, "deleted": old}, label(case)
+        others = {} if case["FilterSpecification"] == ONLY_CHANGED else {"new": {"NewImage"}, "deleted": old}
+        assert found == {"changed": {"NewImage"} | old} | others, label(case)
         changed = next(line for line in records if "changed" in line)
-        values = set() if case["only_keys"] else {"new", "old"} if old else {"new"}
+        values = set() if case["FilterSpecification"] == ONLY_KEYS else {"new", "old"} if old else {"new"}
         assert set(re.findall(r'"(old|new)"', changed)) == values, label(case)
+
+
+def export_options(client):
+    """The options of an incremental export in pairs. They come from the request's shape, so a new field needs values here."""
+    fields = dict(client.meta.service_model.operation_model("ExportTableToPointInTime").input_shape.members)
+    fields |= fields.pop("IncrementalExportSpecification").members
+    assert set(fields["FilterSpecification"].members) == {*ONLY_KEYS, *ONLY_CHANGED}
+    fixed = {"TableArn", "S3Bucket", "ClientToken", "ExportType", "ExportFromTime", "ExportToTime"}
+    refused = {"ExportTime", "S3SseKmsKeyId"}
+    samples = {
+        "S3Prefix": ["", "a", "a/b"],
+        "S3BucketOwner": [None, "0" * 12],
+        "S3SseAlgorithm": [None, "AES256"],
+        "FilterSpecification": [None, ONLY_KEYS, ONLY_CHANGED],
+    }
+    options = {name: samples.get(name) or getattr(fields[name], "enum", []) for name in sorted(fields.keys() - fixed - refused)}
+    assert all(options.values()), options
+    return in_pairs(**options)
+
+
+@pytest.mark.no_round_trip
+def test_every_kind_of_table_exports_its_items_and_changes(own_server, tmp_path):
+    """Rows of indexes, expiry times and stream records are stored beside the items, and must not be exported."""
+    clock = WallClock(tmp_path, 1)
+    clock.set("-2000")
+    server = own_server(data_dir=tmp_path / "data", env=os.environ | clock.environment())
+    bucket = server.data_dir / "s3" / BUCKET
+    bucket.mkdir(parents=True)
+    client = server.client()
+    names = dict(table_kinds.create_all(client))
+    for name in names:
+        client.update_continuous_backups(TableName=name, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+
+    def exported(**options):
+        with ThreadPoolExecutor(len(names)) as pool:
+            return dict(zip(names, pool.map(lambda name: lines(data_files(bucket, export(client, name, **options))), names), strict=True))
+
+    for name, found in exported().items():
+        assert len(found) == len(table_kinds.ITEMS) and all({"Item": item} in found for item in table_kinds.ITEMS), name
+    begin = int(time.time()) - 1990
+    clock.set("-1980")
+    wait_until(lambda: server_time(client) > begin + 1, "the window has begun", interval=0.2)
+    old, deleted = table_kinds.ITEMS[:2]
+    new = table_kinds.ITEMS[2] | {"pk": old["pk"]}
+    for name in names:
+        client.put_item(TableName=name, Item=new)
+        client.delete_item(TableName=name, Key={"pk": deleted["pk"], "sk": deleted["sk"]})
+    clock.set("-1000")
+    wait_until(lambda: server_time(client) > begin + 950, "the window has ended", interval=0.2)
+    window = {"ExportFromTime": begin, "ExportToTime": begin + 950}
+    for name, found in exported(ExportType="INCREMENTAL_EXPORT", IncrementalExportSpecification=window).items():
+        found.sort(key=lambda line: line["Keys"]["pk"]["S"])
+        assert [(line["OldImage"], line.get("NewImage")) for line in found] == [(old, new), (deleted, None)], name
 
 
 def test_failures_refusals_and_lists(server):
