@@ -22,12 +22,14 @@ void update_nodes(const ClusterState& state, const Sight& sight, std::vector<Met
   for (const auto& [id, node] : state.nodes) {
     const bool live = sight.of(id).live;
     if (node.phase == NodePhase::kAway && live) commands.emplace_back(SetAway{id, false});
-    if (node.phase == NodePhase::kMember && sight.is_dead(id) && has_spare_node(state, id)) commands.emplace_back(SetAway{id, true});
+    if (node.phase == NodePhase::kMember && sight.is_dead(id) && has_spare_node(state, id))
+      commands.emplace_back(SetAway{id, true});
     const bool votes = raft::is_voter(sight.metadata_members, node.metadata_replica);
     // Not before its process has ended: while it runs it takes clients' requests to the others.
     if (node.phase == NodePhase::kLeaving && !live && !votes && left_on(state, id) == 0) commands.emplace_back(RemoveNode{id});
   }
-  if (!better_metadata_voters(state, [&](model::NodeId node) { return sight.of(node).live; }).empty()) commands.emplace_back(ChooseVoters{});
+  if (!better_metadata_voters(state, [&](model::NodeId node) { return sight.of(node).live; }).empty())
+    commands.emplace_back(ChooseVoters{});
 }
 
 void finish_changes(const PlanRules& rules, std::vector<MetadataCommand>& commands) {
@@ -35,9 +37,11 @@ void finish_changes(const PlanRules& rules, std::vector<MetadataCommand>& comman
     const Leadership* seen = partition.split || is_moving(partition) ? rules.sight().group(id) : nullptr;
     if (seen == nullptr) continue;
     if (partition.split && seen->range_epoch > partition.range_epoch) commands.emplace_back(FinishSplit{id, seen->range_epoch});
-    const bool others_are_in = std::ranges::all_of(wished_members(partition).voters, [&](auto voter) { return raft::is_voter(seen->members, voter); });
+    const bool others_are_in =
+        std::ranges::all_of(wished_members(partition).voters, [&](auto voter) { return raft::is_voter(seen->members, voter); });
     // After several targets in a row were lost, those that never joined make room for the next one.
-    const bool needs_room = partition.replicas.size() >= kRepairPlacesMax && displaced_replica(rules.state(), rules.sight(), partition) != nullptr;
+    const bool needs_room =
+        partition.replicas.size() >= kRepairPlacesMax && displaced_replica(rules.state(), rules.sight(), partition) != nullptr;
     for (const ReplicaPlace& place : partition.replicas) {
       if (!place.leaving || raft::is_member(seen->members, place.id)) continue;
       const bool is_lost = !rules.sight().of(place.node).live || !rules.disks().fits(rules.disks().bytes_of(id), place.node);
@@ -86,7 +90,8 @@ std::string plan_status(const PlanRules& rules, const StepHistory& history) {
   if (splits != 0) parts.push_back("splitting " + std::to_string(splits) + (splits == 1 ? " partition" : " partitions"));
   if (!overdue.empty()) parts.push_back(std::move(overdue));
   for (const auto& [purpose, wait] : waits)
-    parts.push_back("not " + describe_step(rules.state(), wait.step) + ", because " + describe_objection(wait.step, wait.objection));
+    parts.push_back("not " + describe_step(rules.state(), wait.step) + ", because " +
+                    describe_objection(wait.step, wait.objection));
   return model::joined(parts, "; ");
 }
 
