@@ -1,6 +1,6 @@
 """Workloads meet faults. Each workload has to make progress during and after each fault, and to pass its check in the end.
 
-CI runs a fixed selection that has every workload and every fault. The long tier repeats it many times, and adds test_all_pairs.
+CI runs a fixed selection that has every workload and every fault. The long tier repeats it many times, and runs all pairs.
 """
 
 import collections
@@ -89,6 +89,9 @@ class Trigger(FollowedWriters):
     """A webhook gets each change, in order for each item."""
 
     def __init__(self, run):
+        if run.cluster.test_host != "127.0.0.1":
+            run.cluster.env = os.environ | {"STATOR_TRIGGER_HOSTS": run.cluster.test_host}
+            restart_all(run.cluster)
         super().__init__(run, StreamSpecification=BOTH)
         self.hook = Webhook(host=self.cluster.test_host)
         run.request.addfinalizer(self.hook.close)
@@ -301,6 +304,6 @@ def test_a_feature_survives(run, selected):
     run(**selected)
 
 
-@pytest.mark.parametrize("workload", ["registers", "ledger", "bank", "stream"])
+@pytest.mark.parametrize("workload", WORKLOADS)
 def test_all_pairs(run, workload):
     run(workload, run.draw.sample(list(FAULTS), len(FAULTS)), long_rounds=2, memory_mib=512)
