@@ -13,7 +13,7 @@ const char* purpose_text(Purpose purpose) {
     case Purpose::kNewTable:
       return "for a new table";
     case Purpose::kRepair:
-      return "to replace a replica";
+      return "to replace a replica that cannot stay";
     case Purpose::kZones:
       return "to spread it over the zones";
     case Purpose::kDisks:
@@ -58,6 +58,8 @@ std::string describe_step(const ClusterState& state, const PlanStep& step) {
   if (step.kind == PlanStep::Kind::kSplit) return "splitting " + subject + rest;
   if (step.kind == PlanStep::Kind::kLead) return "passing the leadership of " + subject + rest;
   if (step.from == nullptr) return "adding a replica of " + subject + target;
+  if (replica_on(*step.partition, step.to) != nullptr)
+    return "cancelling the move of " + subject + " to " + step_node_name(step.from->node);
   return "moving " + subject + " from " + step_node_name(step.from->node) + rest;
 }
 

@@ -66,18 +66,19 @@ std::string plan_status(const PlanRules& rules, const StepHistory& history) {
   size_t copies = 0;
   size_t splits = 0;
   std::string overdue;
+  std::map<model::NodeId, size_t> awaited;  // the moves to each node that is down
   for (const auto& entry : rules.state().partitions) {
     const Partition& partition = entry.second;
     const auto is_copy = [&](const ReplicaPlace& place) { return is_being_copied(rules.sight(), partition, place); };
     const auto copy = std::ranges::find_if(partition.replicas, is_copy);
+    if (copy != partition.replicas.end() && !rules.sight().of(copy->node).live) {
+      ++awaited[copy->node];
+      continue;
+    }
     copies += copy != partition.replicas.end() || is_moving(partition) ? 1 : 0;
     splits += partition.split ? 1 : 0;
-    const auto name = [&] { return "partition " + std::to_string(partition.id.value); };
-    if (copy != partition.replicas.end() && !rules.sight().of(copy->node).live) {
-      overdue = "a copy of " + name() + " waits for node " + std::to_string(copy->node.value) + ", which is down";
-    } else if (overdue.empty() && history.is_overdue(partition.id)) {
-      overdue = name() + " is taking longer than expected";
-    }
+    if (overdue.empty() && history.is_overdue(partition.id))
+      overdue = "partition " + std::to_string(partition.id.value) + " is taking longer than expected";
   }
   std::map<Purpose, PlanRules::Wait> waits = rules.waits();
   for (const PlanStep& step : rules.steps()) {
@@ -86,8 +87,12 @@ std::string plan_status(const PlanRules& rules, const StepHistory& history) {
     waits.erase(step.purpose);
   }
   std::vector<std::string> parts;
-  if (copies != 0) parts.push_back("copying " + std::to_string(copies) + (copies == 1 ? " replica" : " replicas"));
+  if (copies != 0) parts.push_back("moving " + std::to_string(copies) + (copies == 1 ? " replica" : " replicas"));
   if (splits != 0) parts.push_back("splitting " + std::to_string(splits) + (splits == 1 ? " partition" : " partitions"));
+  for (const auto& [node, count] : awaited) {
+    parts.push_back(std::to_string(count) + (count == 1 ? " move waits" : " moves wait") + " for node " +
+                    std::to_string(node.value) + ", which is down");
+  }
   if (!overdue.empty()) parts.push_back(std::move(overdue));
   for (const auto& [purpose, wait] : waits)
     parts.push_back("not " + describe_step(rules.state(), wait.step) + ", because " +

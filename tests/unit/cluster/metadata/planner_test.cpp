@@ -42,7 +42,7 @@ TEST(Planner, CopiesToANodeThatIsDownDoNotOccupyTheirSender) {
   cluster.add_node("c");
   for (int second = 0; second < 20; ++second) cluster.round();
   EXPECT_EQ(cluster.replicas(5), 6U);
-  EXPECT_THAT(cluster.plan().status, HasSubstr("waits for node 4, which is down"));
+  EXPECT_THAT(cluster.plan().status, testing::StartsWith("2 moves wait for node 4, which is down"));
 }
 
 TEST(Planner, OverdueSplitsMakeWayForOthers) {
