@@ -81,6 +81,17 @@ def wait_for_start_reserve(server):
     wait_until(covers_the_logs, "the reserve has grown with the data")
 
 
+def wait_until_quiet(disk):
+    """A write buffer that is flushed after the disk has been filled would take the room that jobs leave for clients."""
+    samples = []
+
+    def is_steady():
+        samples.append(disk.free_bytes())
+        return len(samples) >= 6 and max(samples[-6:]) - min(samples[-6:]) < MIB
+
+    wait_until(is_steady, "the store has stopped writing", interval=0.5)
+
+
 def ended(state, client):
     """`client` makes one attempt, so a single refused write fails the test."""
     wait_until(lambda: client.put_item(TableName="other", Item=KEY) and state().phase != "running", state, interval=0.1)
@@ -146,6 +157,7 @@ def test_a_job_that_does_not_fit_ends_and_frees_its_space(shared_disk, kind):
     jobs = Jobs(server, random_items(160 if kind == "backup" else 120, 280_000), (data / "s3/files/in/a").write_bytes)
     next(job := getattr(jobs, kind)())
     wait_for_start_reserve(server)
+    wait_until_quiet(disk)
     free = (RESERVE_MIB * 3 // 2 + 20) * MIB
     disk.fill(leave=free)
     state = next(job)
