@@ -166,6 +166,8 @@ size_t count_splits_for(LoadedCluster& cluster, ReplicaLoad load, const std::str
 TEST(NeededSplits, EveryCauseHasABoundThatLargePartitionsMayExceed) {
   LoadedCluster cluster("abc", 1);
   cluster.sight.split_policy = {.items_per_second = 100, .automatic = true, .throttling = true};
+  cluster.table.billing_mode = model::BillingMode::kPayPerRequest;
+  cluster.state.tables.put(cluster.table);
   const auto grow_to = [&cluster](uint64_t partitions) {
     while (cluster.table_partitions() < partitions) {
       Partition left = *cluster.state.partitions_of(cluster.table.id).back();
