@@ -268,7 +268,7 @@ def test_named_nodes_get_the_token_although_they_predate_the_proof(stator, tmp_p
         named = ["--admin", f"{urls[0]}/,{urls[1]}", "--admin-token-file", "token"]  # the first is not spelled as it is advertised
         stator("insights", "Orders", *named, code=1)  # these nodes have no counts
         stator("cluster", "status", *named, "--check", code=1)
-    assert authorized == {(number, path) for number in (1, 2) for path in ("/cluster", "/insights")}
+    assert authorized == {(number, path) for number in (1, 2) for path in ("/cluster", "/insights", "/jobs")}
 
 
 def test_status_guesses_no_port(stator):
