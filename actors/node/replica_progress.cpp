@@ -72,7 +72,7 @@ std::map<model::NodeId, RebuildProgress> rebuilding_nodes(const ClusterView& vie
   for (const auto& [id, node] : state->nodes)
     count(id, !node.metadata_late || members.voters.empty() || has_joined_metadata(*state, members, node));
   for (const auto& [id, partition] : state->partitions) {
-    const bool moving = std::ranges::any_of(partition.replicas, &cluster::ReplicaPlace::leaving);
+    const bool moving = cluster::is_moving(partition);
     for (const cluster::ReplicaPlace& place : partition.replicas) {
       // A replica that moves keeps its vote until its successor has it. Only a node that has lost a folder may lack one
       // meanwhile.

@@ -150,8 +150,7 @@ model::NodeId PartitionCaller::choose_reader(const Routes& routes, model::Partit
   const cluster::Partition* partition = routes.map.partitions().get(id);
   if (partition == nullptr) return {};
   // While a replica moves, the last one is still being filled.
-  const size_t count =
-      partition->replicas.size() - (std::ranges::any_of(partition->replicas, &cluster::ReplicaPlace::leaving) ? 1 : 0);
+  const size_t count = partition->replicas.size() - (cluster::is_moving(*partition) ? 1 : 0);
   const size_t turn = next_reader_.fetch_add(1, std::memory_order_relaxed);
   for (const bool near : {true, false}) {
     for (size_t i = 0; i < count; ++i) {

@@ -21,6 +21,8 @@ std::optional<raft::Membership> members_for_leader(const Partition& partition, r
   return wished_members(partition);
 }
 
+bool is_moving(const Partition& partition) { return std::ranges::any_of(partition.replicas, &ReplicaPlace::leaving); }
+
 model::KeyRange first_range(const Partition& partition) {
   if (partition.range_epoch == 1) return partition.range;
   return {partition.range.from, partition.first_to};

@@ -47,6 +47,9 @@ struct Partition {
   bool operator==(const Partition&) const = default;
 };
 
+// Returns true while one of its replicas is being replaced by a copy on another node.
+bool is_moving(const Partition& partition);
+
 // What the partition's log begins with.
 model::KeyRange first_range(const Partition& partition);
 

@@ -59,7 +59,7 @@ ClusterHealth assess_health(const ClusterState& state, const std::set<model::Nod
     const PartitionSight sight = look_at(partition);
     health.leaderless += sight.has_leader ? 0 : 1;
     health.under_replicated += lacks_replicas(partition, least, sight, connected) ? 1 : 0;
-    health.moving += std::ranges::any_of(partition.replicas, &ReplicaPlace::leaving) ? 1 : 0;
+    health.moving += is_moving(partition) ? 1 : 0;
     health.splitting += partition.split ? 1 : 0;
   }
   return health;

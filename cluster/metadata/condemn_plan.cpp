@@ -25,10 +25,8 @@ std::string why_not_spared(const ClusterState& state, const Partition& partition
   const auto group = sight.groups.find(partition.id);
   if (group == sight.groups.end()) return name + " has no leader";
   const raft::Membership wish = wished_members(partition);
-  const bool moving = std::any_of(partition.replicas.begin(), partition.replicas.end(),
-                                  [](const ReplicaPlace& place) { return place.leaving; });
   // Where the node does not run, its own replica lags, and the others' lag cannot be told from that.
-  if (moving || group->second.members != wish || (is_live(sight, node) && !group->second.whole))
+  if (is_moving(partition) || group->second.members != wish || (is_live(sight, node) && !group->second.whole))
     return name + " does not have all its replicas yet";
   // Nodes that leave, or have been away for long, still have replicas until these are moved; a condemned one loses them.
   const auto others = std::count_if(partition.replicas.begin(), partition.replicas.end(), [&](const ReplicaPlace& place) {

@@ -41,8 +41,6 @@ const ReplicaPlace* replica_on(const Partition& partition, model::NodeId node) {
   return nullptr;
 }
 
-bool is_moving(const Partition& partition) { return std::ranges::any_of(partition.replicas, &ReplicaPlace::leaving); }
-
 MetadataCommand command_for(const PlanStep& step) {
   const model::PartitionId id = step.partition->id;
   if (step.kind == PlanStep::Kind::kSplit) return SplitPartition{id, step.split_at};

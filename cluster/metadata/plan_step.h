@@ -52,7 +52,6 @@ constexpr bool rejects_target(Objection objection) { return objection < Objectio
 
 // Returns null if the node has no replica of the partition.
 const ReplicaPlace* replica_on(const Partition& partition, model::NodeId node);
-bool is_moving(const Partition& partition);
 
 MetadataCommand command_for(const PlanStep& step);
 

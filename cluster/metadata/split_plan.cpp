@@ -29,9 +29,7 @@ Changes plan_split(const ClusterState& state, const SplitPartition& command, con
   // Leaders propose no such point, unless the table has changed since or they run an earlier release.
   if (!may_split_at(state, partition, command.at))
     return api::validation_error("The split would divide an item collection, and the table keeps its collections whole");
-  const bool moving = std::any_of(partition.replicas.begin(), partition.replicas.end(),
-                                  [](const ReplicaPlace& place) { return place.leaving; });
-  if (moving) return api::service_unavailable("A replica of the partition is being moved to another node", kAskAgainMs);
+  if (is_moving(partition)) return api::service_unavailable("A replica of the partition is being moved to another node", kAskAgainMs);
   Allocated next = state.allocated;
   Partition right;
   for (const ReplicaPlace& place : partition.replicas) {
