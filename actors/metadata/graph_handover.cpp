@@ -8,7 +8,7 @@
 #include <thread>
 #include <utility>
 
-#include "cluster/metadata/vector_placement.h"
+#include "cluster/metadata/planner/vector_placement.h"
 #include "net/link/frame.h"
 #include "os/once_value.h"
 #include "storage/vectors/vector_caches.h"

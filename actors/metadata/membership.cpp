@@ -10,7 +10,7 @@
 #include "cluster/metadata/condemn_plan.h"
 #include "cluster/metadata/fault_tolerance.h"
 #include "cluster/metadata/move_plan.h"
-#include "cluster/metadata/repair_plan.h"
+#include "cluster/metadata/planner/repair_plan.h"
 #include "cluster/metadata/replacement.h"
 
 namespace stator::actors {

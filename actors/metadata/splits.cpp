@@ -8,9 +8,9 @@
 
 #include "actors/partition/split_finder.h"
 #include "actors/runtime/clock.h"
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/plan_rules.h"
+#include "cluster/metadata/planner/vector_placement.h"
 #include "cluster/metadata/sight.h"
-#include "cluster/metadata/vector_placement.h"
 #include "cluster/metadata/whole_collections.h"
 
 namespace stator::actors {

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "actors/node/replica_manager.h"
-#include "cluster/metadata/needed_splits.h"
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/needed_splits.h"
+#include "cluster/metadata/planner/plan_rules.h"
 #include "cluster/metadata/split_plan.h"
 
 namespace stator::actors {

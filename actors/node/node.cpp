@@ -33,7 +33,7 @@
 #include "actors/runtime/job_board.h"
 #include "actors/runtime/ticker.h"
 #include "actors/streams/streams_actor.h"
-#include "cluster/metadata/vector_placement.h"
+#include "cluster/metadata/planner/vector_placement.h"
 #include "net/gateway/access_guard.h"
 #include "os/mutex.h"
 

@@ -15,7 +15,7 @@
 #include "api/operations/tables/index_updates.h"
 #include "cluster/metadata/fault_tolerance.h"
 #include "cluster/metadata/move_plan.h"
-#include "cluster/metadata/repair_plan.h"
+#include "cluster/metadata/planner/repair_plan.h"
 #include "cluster/metadata/whole_collections.h"
 #include "model/text.h"
 

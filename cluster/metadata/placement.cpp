@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/plan_rules.h"
 #include "model/assert.h"
 
 namespace stator::cluster {

@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/metadata/balance_plan.h"
-#include "cluster/metadata/leader_counts.h"
 #include "cluster/metadata/metadata_voters.h"
 #include "cluster/metadata/move_plan.h"
-#include "cluster/metadata/needed_splits.h"
-#include "cluster/metadata/repair_plan.h"
-#include "cluster/metadata/spread_plan.h"
+#include "cluster/metadata/planner/balance_plan.h"
+#include "cluster/metadata/planner/leader_counts.h"
+#include "cluster/metadata/planner/needed_splits.h"
+#include "cluster/metadata/planner/repair_plan.h"
+#include "cluster/metadata/planner/spread_plan.h"
 #include "cluster/metadata/whole_collections.h"
 #include "model/text.h"
 #include "raft/membership.h"

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "cluster/log/metadata_command.h"
+#include "cluster/metadata/planner/step_history.h"
 #include "cluster/metadata/sight.h"
-#include "cluster/metadata/step_history.h"
 
 namespace stator::cluster {
 

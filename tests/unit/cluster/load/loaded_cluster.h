@@ -8,7 +8,7 @@
 #include "cluster/load/load_watch.h"
 #include "cluster/load/wait_watch.h"
 #include "cluster/log/log_entry.h"
-#include "cluster/metadata/load_map.h"
+#include "cluster/metadata/planner/load_map.h"
 #include "model/byte_order.h"
 #include "tests/unit/cluster/metadata/rebalance_model.h"
 

@@ -1,13 +1,13 @@
 // Goal: a table splits and moves when that lets idle nodes or cores take part of its work, and only then; and the plan comes to
 // rest under steady, skewed and shifting load.
-#include "cluster/metadata/spread_plan.h"
+#include "cluster/metadata/planner/spread_plan.h"
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <set>
 
-#include "cluster/metadata/needed_splits.h"
+#include "cluster/metadata/planner/needed_splits.h"
 #include "tests/unit/cluster/load/loaded_cluster.h"
 
 namespace stator::cluster {

@@ -8,7 +8,7 @@
 
 #include "cluster/metadata/metadata_plan.h"
 #include "cluster/metadata/move_plan.h"
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/plan_rules.h"
 #include "cluster/metadata/rebalance.h"
 #include "raft/membership.h"
 

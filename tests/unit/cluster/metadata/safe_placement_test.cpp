@@ -11,7 +11,7 @@
 
 #include "cluster/metadata/disk_space.h"
 #include "cluster/metadata/fault_tolerance.h"
-#include "cluster/metadata/repair_plan.h"
+#include "cluster/metadata/planner/repair_plan.h"
 #include "tests/unit/cluster/metadata/rebalance_model.h"
 #include "tests/unit/model/model_testing.h"
 

@@ -1,5 +1,5 @@
 // Goal: the leaders of vector indexes spread over the nodes' memory, move no more than they must, and come to rest.
-#include "cluster/metadata/vector_placement.h"
+#include "cluster/metadata/planner/vector_placement.h"
 
 #include <random>
 

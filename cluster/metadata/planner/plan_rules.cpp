@@ -1,12 +1,12 @@
 // The checks run in the order of the enumeration Objection.
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/plan_rules.h"
 
 #include <algorithm>
 #include <cmath>
 #include <tuple>
 
 #include "cluster/metadata/move_plan.h"
-#include "cluster/metadata/needed_splits.h"
+#include "cluster/metadata/planner/needed_splits.h"
 #include "raft/membership.h"
 
 namespace stator::cluster {

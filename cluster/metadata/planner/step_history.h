@@ -6,7 +6,7 @@
 #include <map>
 #include <tuple>
 
-#include "cluster/metadata/plan_step.h"
+#include "cluster/metadata/planner/plan_step.h"
 #include "cluster/metadata/sight.h"
 #include "model/backoff.h"
 

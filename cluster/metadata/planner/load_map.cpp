@@ -1,5 +1,5 @@
 // Sums the reports by partition, and the partitions by node.
-#include "cluster/metadata/load_map.h"
+#include "cluster/metadata/planner/load_map.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // Compares each busy partition with its limits.
-#include "cluster/metadata/needed_splits.h"
+#include "cluster/metadata/planner/needed_splits.h"
 
 #include <algorithm>
 

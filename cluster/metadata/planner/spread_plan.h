@@ -3,7 +3,7 @@
 // than its source had, so under a steady load the plan comes to rest. Pure.
 #pragma once
 
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/plan_rules.h"
 
 namespace stator::cluster {
 

@@ -1,5 +1,5 @@
 // Needs are estimated from the number of entries, which every leader reports, whether or not its cache is loaded.
-#include "cluster/metadata/vector_placement.h"
+#include "cluster/metadata/planner/vector_placement.h"
 
 #include <algorithm>
 

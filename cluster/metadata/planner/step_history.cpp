@@ -1,5 +1,5 @@
 // Entries expire, so the history is never larger than the steps of the last minute and the changes in progress.
-#include "cluster/metadata/step_history.h"
+#include "cluster/metadata/planner/step_history.h"
 
 #include <algorithm>
 #include <utility>

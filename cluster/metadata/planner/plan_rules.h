@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "cluster/metadata/disk_space.h"
-#include "cluster/metadata/load_map.h"
-#include "cluster/metadata/step_history.h"
-#include "cluster/metadata/vector_placement.h"
+#include "cluster/metadata/planner/load_map.h"
+#include "cluster/metadata/planner/step_history.h"
+#include "cluster/metadata/planner/vector_placement.h"
 
 namespace stator::cluster {
 

@@ -1,5 +1,5 @@
 // The search tries only the emptiest suitable node of each zone, so that it takes about linear time in the partitions.
-#include "cluster/metadata/balance_plan.h"
+#include "cluster/metadata/planner/balance_plan.h"
 
 #include <algorithm>
 #include <limits>

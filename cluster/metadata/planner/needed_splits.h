@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cluster/log/metadata_command.h"
-#include "cluster/metadata/load_map.h"
+#include "cluster/metadata/planner/load_map.h"
 #include "cluster/metadata/sight.h"
 
 namespace stator::cluster {

@@ -1,5 +1,5 @@
 // Relieves the busy nodes one after the other, the busiest first.
-#include "cluster/metadata/spread_plan.h"
+#include "cluster/metadata/planner/spread_plan.h"
 
 #include <algorithm>
 #include <cmath>
@@ -8,7 +8,7 @@
 
 #include "cluster/load/load_cuts.h"
 #include "cluster/log/log_entry.h"
-#include "cluster/metadata/needed_splits.h"
+#include "cluster/metadata/planner/needed_splits.h"
 
 namespace stator::cluster {
 namespace {

@@ -1,7 +1,7 @@
 // Evens out how many partitions each node leads (rebalance.h). Pure.
 #pragma once
 
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/plan_rules.h"
 
 namespace stator::cluster {
 

@@ -1,10 +1,10 @@
 // The missing space is found by placing all displaced replicas at once, each on the node that lacks the least.
-#include "cluster/metadata/repair_plan.h"
+#include "cluster/metadata/planner/repair_plan.h"
 
 #include <algorithm>
 
 #include "cluster/metadata/move_plan.h"
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/plan_rules.h"
 #include "model/text.h"
 
 namespace stator::cluster {

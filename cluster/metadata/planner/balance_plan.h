@@ -1,7 +1,7 @@
 // Finds moves that lower the score (docs/internals/planner.md). Each function adds its steps to `rules`. Pure.
 #pragma once
 
-#include "cluster/metadata/plan_rules.h"
+#include "cluster/metadata/planner/plan_rules.h"
 
 namespace stator::cluster {
 

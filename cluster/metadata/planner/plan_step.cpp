@@ -1,5 +1,5 @@
 // Turns steps into commands and into words.
-#include "cluster/metadata/plan_step.h"
+#include "cluster/metadata/planner/plan_step.h"
 
 #include <algorithm>
 
