@@ -1,7 +1,7 @@
 """Cost follows size: ten times the input takes at most fifteen times the instructions, and memory stays within the budget.
 
 The inputs are derived from the registry and the shapes, so a new operation is covered without a change here. A usual run takes a
-sample of the requests, by STATOR_COST_SEED. A long run measures the memory of all, and counts the instructions of one of each
+sample of the requests, by STATOR_SEED. A long run measures the memory of all, and counts the instructions of one of each
 kind. STATOR_COST_CASES selects cases by a regular expression.
 """
 
@@ -16,8 +16,9 @@ from harness import request_inflation, request_samples, tables
 from harness.cost_probe import Input, Probe
 from harness.document_inflation import COSTLY_POLICIES, document_cases
 from harness.request_samples import SCRATCH, TABLE
+from harness.seeds import chosen_seed
 
-SEED = os.environ.get("STATOR_COST_SEED", "1")
+SEED = str(chosen_seed())
 SELECTED = os.environ.get("STATOR_COST_CASES")
 SAMPLE = 60
 GROWTH_MAX = 15

@@ -1,6 +1,6 @@
 """Valid requests of every operation, with seeded mistakes: none ends the server or is answered with 500.
 
-STATOR_MUTATIONS sets the number of requests, STATOR_MUTATION_SEED the seed. A long run takes a new server for each round.
+STATOR_MUTATIONS sets the number of requests, STATOR_SEED the seed. A long run takes a new server for each round.
 """
 
 import collections
@@ -17,10 +17,11 @@ from harness.access import Access, allow
 from harness.kinesis import KEYS, Kinesis
 from harness.pipelined_client import PipelinedClient
 from harness.request_mutation import Mutator
+from harness.seeds import chosen_seed
 from harness.webhook import Webhook
 
 REQUESTS = int(os.environ.get("STATOR_MUTATIONS", "10000"))
-SEED = os.environ.get("STATOR_MUTATION_SEED", "1")
+SEED = chosen_seed()
 ROUND_REQUESTS = 50_000
 CONNECTIONS = 4
 BATCH = 50

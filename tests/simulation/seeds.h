@@ -10,6 +10,8 @@
 #include <cstdlib>
 #include <stdexcept>
 
+#include "tests/seed.h"
+
 namespace stator::simulation {
 
 // Thrown by a checker, caught by the test, which prints seed and replay command.
@@ -23,12 +25,9 @@ struct Seeds {
   uint64_t last() const { return first + count - 1; }
 
   static Seeds of_environment(uint64_t count_default) {
-    const auto read = [](const char* name, uint64_t otherwise) {
-      const char* value = std::getenv(name);
-      return value == nullptr ? otherwise : std::strtoull(value, nullptr, 10);
-    };
-    const bool alone = std::getenv("STATOR_SEED") != nullptr;
-    return {read("STATOR_SEED", 1), read("STATOR_SIM_RUNS", alone ? 1 : count_default)};
+    const auto seed = chosen_seed();
+    if (const char* runs = std::getenv("STATOR_SIM_RUNS")) return {seed.value_or(1), std::strtoull(runs, nullptr, 10)};
+    return {seed.value_or(1), seed ? 1 : count_default};
   }
 };
 

@@ -1,6 +1,6 @@
 // A breadth-first search for chains in which each node passes one of its leaderships to the next.
-#include "cluster/metadata/placement.h"
 #include "cluster/metadata/planner/leader_counts.h"
+#include "cluster/metadata/placement.h"
 
 #include <algorithm>
 #include <deque>

@@ -1,6 +1,6 @@
 // Goal: a statement gives what the same request gives in the classic API: random SELECTs against a Scan with the same filter,
 // random writes against PutItem, UpdateItem and DeleteItem with the same condition, on two servers that then hold the same items.
-// 3,000 of each; 100,000 with STATOR_LONG=1. STATOR_TEST_SEED=<seed> replays a run.
+// 3,000 of each; 100,000 with STATOR_LONG=1. STATOR_SEED=<seed> replays a run.
 #include <algorithm>
 #include <cstdlib>
 #include <map>

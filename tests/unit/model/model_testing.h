@@ -1,5 +1,5 @@
 // What the tests of model/ share: hex texts, and seeded random numbers, values and items. A failing random
-// test prints its seed; STATOR_TEST_SEED=<seed> replays it.
+// test prints its seed; STATOR_SEED=<seed> replays it.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "model/attribute_value.h"
+#include "tests/seed.h"
 
 namespace stator::model {
 
@@ -49,7 +50,7 @@ class SeededRandom {
   SeededRandom()
       : seed_(pick_seed()),
         engine_(seed_),
-        trace_(__FILE__, __LINE__, "STATOR_TEST_SEED=" + std::to_string(seed_)) {}
+        trace_(__FILE__, __LINE__, "STATOR_SEED=" + std::to_string(seed_)) {}
 
   uint64_t below(uint64_t bound) { return engine_() % bound; }
   bool one_in(uint64_t count) { return below(count) == 0; }
@@ -119,7 +120,7 @@ class SeededRandom {
 
  private:
   static uint64_t pick_seed() {
-    if (const char* text = std::getenv("STATOR_TEST_SEED")) return std::strtoull(text, nullptr, 10);
+    if (const auto seed = chosen_seed()) return *seed;
     // CI must give the same result for the same commit, so only long runs explore.
     return std::getenv("STATOR_LONG") != nullptr ? std::random_device{}() : 1;
   }

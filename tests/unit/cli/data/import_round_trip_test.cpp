@@ -1,5 +1,5 @@
 // Goal: a random table, written in any format, dialect, encoding and compression, comes back equal. Where the file alone does not
-// settle how it is read, the cause is named, and the flags then bring it back equal. STATOR_TEST_SEED=<seed> replays a run.
+// settle how it is read, the cause is named, and the flags then bring it back equal. STATOR_SEED=<seed> replays a run.
 #include <iconv.h>
 #include <zstd.h>
 

@@ -11,15 +11,13 @@
 #include "cluster/metadata/metadata_plan.h"
 #include "cluster/metadata/move_plan.h"
 #include "raft/membership.h"
+#include "tests/seed.h"
 #include "tests/unit/cluster/metadata/rebalance_model.h"
 
 namespace stator::cluster {
 namespace {
 
-uint64_t seed() {
-  const char* text = std::getenv("STATOR_TEST_SEED");
-  return text ? std::strtoull(text, nullptr, 10) : 20261121;
-}
+uint64_t seed() { return chosen_seed().value_or(20261121); }
 
 using Model = RebalanceModel;
 
@@ -274,7 +272,7 @@ TEST(Rebalance, PartitionsOfASmallerClusterGetTheirReplicas) {
 TEST(Rebalance, EveryWayComesToRest) {
   std::mt19937_64 random(seed());
   for (int run = 0; run < 200; ++run) {
-    SCOPED_TRACE("STATOR_TEST_SEED=" + std::to_string(seed()) + " run " + std::to_string(run));
+    SCOPED_TRACE("STATOR_SEED=" + std::to_string(seed()) + " run " + std::to_string(run));
     Model model(run % 2 == 0 ? "abcab" : "aabbc");
     model.sight.replace_dead_after_micros = 1'000'000;
     model.add_partitions(1 + random() % 12);

@@ -20,6 +20,7 @@
 #include "cluster/regions/journal_messages.h"
 #include "cluster/wire/forwarded_request.h"
 #include "model/table_record.h"
+#include "tests/seed.h"
 #include "tests/unit/cluster/cluster_testing.h"
 #include "tests/unit/cluster/wire/codec_check.h"
 
@@ -302,8 +303,7 @@ TEST(OperationCodecs, WhatAParserRefusedIsRefused) {
 }
 
 TEST(OperationCodecs, DamagedBytesAreRefusedOrCanBeUsed) {
-  const char* seed = std::getenv("STATOR_TEST_SEED");
-  std::mt19937_64 random(seed != nullptr ? std::stoull(seed) : 11);
+  std::mt19937_64 random(chosen_seed().value_or(11));
   size_t accepted = 0, refused = 0;
   for (const CodecSample& sample : codec_samples()) {
     for (const std::string& whole : messages_of_sample(sample)) {

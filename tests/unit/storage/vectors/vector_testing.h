@@ -1,4 +1,4 @@
-// Seeded vectors, and an index for them. STATOR_TEST_SEED changes the vectors.
+// Seeded vectors, and an index for them. STATOR_SEED changes the vectors.
 #pragma once
 
 #include <cstdlib>
@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "model/table.h"
+#include "tests/seed.h"
 
 namespace stator::storage {
 
@@ -29,8 +30,7 @@ class RandomVectors {
   }
 
  private:
-  const char* seed_ = std::getenv("STATOR_TEST_SEED");
-  std::mt19937_64 engine_{seed_ != nullptr ? std::strtoull(seed_, nullptr, 10) : 1};
+  std::mt19937_64 engine_{chosen_seed().value_or(1)};
   std::normal_distribution<float> normal_;
 };
 
