@@ -12,6 +12,7 @@
 
 #include "api/error.h"
 #include "cluster/log/log_entry.h"
+#include "cluster/log/metadata_command.h"
 #include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
