@@ -114,6 +114,11 @@ TEST_F(ChangeLogTest, ItsExtentAndTheRestOfTheStateSurviveARestartAndASnapshot) 
 
   auto sender = open_store("/sender");
   PartitionState state = state_of(address(kLog.partition.value, 70), *sender->allocate_space(), 60);
+  state.table = model::TableId(13);
+  state.applied = {60, 1, model::Stamp{14}, 15, {{state.replica}, {model::ReplicaId(71)}}, 16, 17, 18, {{19, {20, 21}}}};
+  state.applied.range = {std::string(16, 'c'), std::string(16, 'x')};
+  state.applied.range_epoch = 22;
+  state.applied.counts_approximate = true;
   state.configuration_epoch = 2;
   state.highest_deletion_stamp = model::Stamp{4};
   state.shards = {{5, 6, 7, 8, model::Stamp{9}, "label"}};
