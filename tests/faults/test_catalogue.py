@@ -1,4 +1,4 @@
-"""The catalogue example, end to end: loaded through 20 kills, then every record is compared, queried in pages and scanned
+"""The catalogue example, end to end: loaded through kills, then every record is compared, queried in pages and scanned
 in segments."""
 
 import pathlib
@@ -17,7 +17,6 @@ sys.path.insert(0, str(EXAMPLES))
 import load_packages
 import packages
 
-KILLS = 20
 RECORDS = 8_000  # --long: all of them
 SYNTHETIC_RECORDS = 20_000
 LOAD_DEADLINE_S = 1800
@@ -52,7 +51,7 @@ def synthetic_catalogue():
 
 
 @pytest.mark.timeout(3600)
-def test_the_catalogue_survives_twenty_kills(own_server, tmp_path, catalogue, progress):
+def test_the_catalogue_survives_kills(own_server, tmp_path, catalogue, long_run, progress):
     arguments, items = catalogue
     server = own_server(data_dir=tmp_path / "data")
     ledger = tmp_path / "ledger"
@@ -61,11 +60,12 @@ def test_the_catalogue_survives_twenty_kills(own_server, tmp_path, catalogue, pr
     with open(tmp_path / "loader.log", "wb") as log:
         loader = subprocess.Popen([*command, *arguments], stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
     try:
-        for kill in range(1, KILLS + 1):
-            acknowledged = wait_for_lines(ledger, len(items) * kill // (KILLS + 2), loader, server)
+        kills = 20 if long_run else 6
+        for kill in range(1, kills + 1):
+            acknowledged = wait_for_lines(ledger, len(items) * kill // (kills + 2), loader, server)
             server.kill()
             seconds = server.start()
-            progress(f"kill {kill}/{KILLS} at {acknowledged}/{len(items)}: serving again after {seconds * 1000:.0f} ms")
+            progress(f"kill {kill}/{kills} at {acknowledged}/{len(items)}: serving again after {seconds * 1000:.0f} ms")
         assert loader.wait(timeout=LOAD_DEADLINE_S) == 0, loader_output(tmp_path)
     finally:
         if loader.poll() is None:

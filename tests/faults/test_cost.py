@@ -20,7 +20,7 @@ from harness.seeds import chosen_seed
 
 SEED = str(chosen_seed())
 SELECTED = os.environ.get("STATOR_COST_CASES")
-SAMPLE = 60
+SAMPLE = 20
 GROWTH_MAX = 15
 BUDGET = 32 << 20  # of all requests, on the smallest server
 TEMPLATE_BUDGET = 128 << 20

@@ -26,7 +26,7 @@ def pytest_configure(config):
 def selects(entry, path, name):
     """`name` is that of a test with its parameters, as in test_put[small]."""
     files, _, test = entry.partition("::")
-    return path.match(files) and test in ("", name, name.partition("[")[0])
+    return test in ("", name, name.partition("[")[0]) and path.match(files)
 
 
 def tier_of(item):

@@ -6,15 +6,17 @@ import time
 DEADLINE_S = 180
 # The backup planner also runs once a minute without being woken. A wait that has to notice a lost wake-up must end before that.
 WAKE_UP_DEADLINE_S = 50
-INTERVAL_S = 0.02
+# A poll can cost tens of milliseconds of CPU time, which the awaited work needs. So the interval grows with the wait.
+INTERVAL_S, INTERVAL_MAX_S = 0.02, 0.2
 
 
-def wait_until(condition, what, seconds=DEADLINE_S, interval=INTERVAL_S):
+def wait_until(condition, what, seconds=DEADLINE_S, interval=None):
     """Returns the first true value of condition(). `what` is the text for a failure, or a function that returns it."""
-    end = time.monotonic() + seconds
+    start = time.monotonic()
     while not (value := condition()):
-        assert time.monotonic() < end, f"not within {seconds} s: {what() if callable(what) else what}"
-        time.sleep(interval)
+        waited = time.monotonic() - start
+        assert waited < seconds, f"not within {seconds} s: {what() if callable(what) else what}"
+        time.sleep(min(max(INTERVAL_S, waited / 8), INTERVAL_MAX_S) if interval is None else interval)
     return value
 
 

@@ -9,6 +9,8 @@ def packages_build(long_run):
     """Only the long run compiles packages as users get them; the others reuse the build of the tests."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("STATOR_QUICK_PACKAGE", "0" if long_run else "1")
+        if not long_run:
+            patch.setenv("DPKG_DEB_COMPRESSOR_TYPE", "none")
         yield
 
 
