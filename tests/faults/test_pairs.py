@@ -77,6 +77,7 @@ class Stream(FollowedWriters):
         reader.read_out()
         reader.check_order()
         assert reader.table() == self.items()
+        assert not self.missing_puts(reader.records)
 
     def check(self):
         self.check_reader(self.reader)

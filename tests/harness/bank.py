@@ -34,12 +34,13 @@ class Bank(Workload):
         self.client, self.tables = client, names
         self.accounts = [(names[number % TABLES], f"account-{number}") for number in range(accounts)]
         self.numbers = itertools.count(1)
+        self.amounts = {}  # by the number of a transfer: what it adds to each of its accounts
         self._clients = [_Client(self, client_of(number), number) for number in range(clients)]
         for one in self._clients:
             self.repeat(one.step)
 
     def check(self):
-        """The clients have finished: nothing is held, no money is lost or made, and one order explains all that was seen."""
+        """The clients have finished: nothing is held, each balance matches its transfers, and one order explains all that was seen."""
         client = self.client
         time.sleep(IN_FLIGHT_S)
         items = {(table, name): {"TableName": table, "Key": {"pk": {"S": name}}} for table, name in self.accounts}
@@ -58,6 +59,9 @@ class Bank(Workload):
         outcomes = {outcome: sum(one.outcome == outcome for one in seen) for outcome in {one.outcome for one in seen}}
         self.say(f"{len(seen)} transactions: {outcomes}, {sum(client.whole for client in self._clients)} of them read all accounts")
         assert anomaly(seen, {account: numbers_of(found) for account, found in held.items()}) is None
+        for account, found in held.items():
+            balance, expected = balance_of([found]), START + sum(self.amounts[number][account] for number in numbers_of(found))
+            assert balance == expected, f"{account} has {balance}, but its transfers leave {expected}"
         assert outcomes.get(DONE, 0) > 0
 
 
@@ -85,7 +89,8 @@ class _Client:
         one.writes = tuple(accounts)
         payer, *others = accounts
         amount = self.draw.randint(1, AMOUNT_MAX)
-        actions = [change(payer, one.number, -amount * len(others)), *(change(account, one.number, amount) for account in others)]
+        amounts = self.bank.amounts[one.number] = {payer: -amount * len(others)} | dict.fromkeys(others, amount)
+        actions = [change(account, one.number, added) for account, added in amounts.items()]
         token = str(uuid.uuid4())
         doubtful = False  # a call before may still be done, whatever this one is answered
         for _ in during(TIMEOUT_S, 0.05):

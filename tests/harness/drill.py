@@ -76,12 +76,14 @@ class Drill(Workload):
             self.say(f"{what}: {len(gaps)} times, longest time without an acknowledgement p50 {percentile(gaps, 50):.3f} s, "
                      f"p99 {percentile(gaps, 99):.3f} s")
         for number in self.cluster.numbers:
-            found = {
-                item["pk"]["S"]
+            intact = {
+                item["pk"]["S"]: item.get("body") == {"S": self.writer.body}
                 for item in tables.scan_all(self.cluster.client(number), self.table, ConsistentRead=True)
             }
-            lost = self.writer.keys() - found
+            lost = self.writer.keys() - intact.keys()
             assert not lost, f"{len(lost)} acknowledged items are not on node {number}: {sorted(lost)[:5]}"
+            changed = sorted(key for key in self.writer.keys() if not intact[key])
+            assert not changed, f"{len(changed)} acknowledged items have a wrong body on node {number}: {changed[:5]}"
         verdict = self.checker.check(history, self.name)
         self.say(f"nothing lost of {len(self.writer.acknowledged)} acknowledged writes (of {self.writer.sent}; "
                  f"{self.writer.failures}); linearizable: {verdict['operations']} operations on {verdict['keys']} items, "

@@ -60,7 +60,7 @@ class Writer:
                 self.load.responses += 1
                 return True
             except botocore.exceptions.EndpointConnectionError:
-                self.load.stopping.wait(0.005)  # refused: nothing was sent, so nothing is in doubt
+                self.load.stopping.wait(0.05)  # refused: nothing was sent, so nothing is in doubt
             except botocore.exceptions.ClientError as error:
                 if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
                     raise

@@ -25,7 +25,7 @@ class SteadyWriter(threading.Thread):
         self.acknowledged = []  # (moment, key, seconds that it took), in the order of the answers
         self.failures = {}  # what went wrong: how often
         self.sent = 0
-        self._body = "x" * body_bytes
+        self.body = "x" * body_bytes
         self._done = threading.Event()
         self._exchanges = Exchanges()
 
@@ -66,7 +66,7 @@ class SteadyWriter(threading.Thread):
     async def _put(self, number):
         address = self.addresses[number % len(self.addresses)]
         key = f"{number:0{KEY_DIGITS}}"
-        body = json.dumps({"TableName": self.table, "Item": {"pk": {"S": key}, "body": {"S": self._body}}})
+        body = json.dumps({"TableName": self.table, "Item": {"pk": {"S": key}, "body": {"S": self.body}}})
         begun = time.monotonic()
         try:
             status, _ = await self._exchanges.call(address, "PutItem", body, self.timeout)

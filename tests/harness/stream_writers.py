@@ -1,6 +1,5 @@
 """Writers of a table whose stream is followed while things go wrong."""
 
-import contextlib
 import functools
 import itertools
 import random
@@ -22,6 +21,7 @@ class Writers(Workload):
 
     def __init__(self, cluster, table, seed, pinned=()):
         super().__init__(cluster, table)
+        self._puts = set()  # (key, turn) of each acknowledged put
         turns = itertools.count()
         clients = [balanced_client(cluster, turns) for _ in range(WRITERS)]
         for number, client in enumerate([*clients, *map(cluster.client, pinned)]):
@@ -29,24 +29,36 @@ class Writers(Workload):
 
     def _write(self, client, number, draw, turn):
         key, choice = {"pk": {"S": f"w{number}-{draw.randrange(KEYS)}"}}, draw.random()
-        with contextlib.suppress(BotoCoreError, ClientError):
+        try:
             if choice < 0.2:
                 client.delete_item(TableName=self.table, Key=key)
             elif choice < 0.5:
                 client.put_item(TableName=self.table, Item={**key, "turn": {"N": str(turn)}})
+                self._puts.add((key["pk"]["S"], str(turn)))
             else:
                 one = {":one": {"N": "1"}}
                 client.update_item(TableName=self.table, Key=key, UpdateExpression="ADD n :one", ExpressionAttributeValues=one)
             self.responses += 1
+        except ClientError as error:
+            if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
+                raise
+        except BotoCoreError:  # The node is down or unreachable.
+            pass
 
     def items(self):
         return {item["pk"]["S"]: item for item in tables.scan_all(self.cluster.client(), self.table, ConsistentRead=True)}
 
     _final_items = functools.cached_property(items)
 
+    def missing_puts(self, records):
+        """The acknowledged puts without a record. Comparing the records with the table misses a write that both have lost."""
+        images = (record["dynamodb"].get("NewImage", {}) for record in records)
+        return self._puts - {(image["pk"]["S"], image["turn"]["N"]) for image in images if image.keys() == {"pk", "turn"}}
+
     def is_rebuilt_by(self, records):
         """The writers have stopped, so the table is scanned only once."""
+        records = list(records)
         try:
-            return rebuilt(list(records)) == self._final_items
+            return rebuilt(records) == self._final_items and not self.missing_puts(records)
         except (AssertionError, KeyError):  # a shard is behind another one
             return False

@@ -2,9 +2,11 @@
 repeated until it is acknowledged. So of each writer a table has the first changes, up to one of them, at any moment."""
 
 import itertools
+import math
 import random
 import time
 
+from harness import tables
 from harness.balanced import balanced_client
 from harness.workload import Workload
 
@@ -32,6 +34,10 @@ class WritersInOrder(Workload):
                 time.sleep(0.05)
         self.histories[number].append((begun, time.time(), key, value))
         self.responses += 1
+
+    def check(self):
+        """The table has all changes of each writer."""
+        self.check_restored(tables.scan_all(self.cluster.client(), self.table, ConsistentRead=True), moment=math.inf)
 
     def check_restored(self, items, moment=None, slack=0.01):
         """That the items are the table as it was at one moment; at `moment` (seconds since 1970), where that is known.
