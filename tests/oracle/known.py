@@ -7,8 +7,8 @@ import tomllib
 
 from . import compare
 from .known_requests import REQUESTS
-from .known_responses import DIFFERENCES, OF_INDEXES
-from .request_parts import expects_metrics, indexes_of
+from .known_responses import DIFFERENCES, OF_INDEXES, has_right_metrics, has_right_protection
+from .request_parts import indexes_of, table_after
 
 FILE = pathlib.Path(__file__).resolve().parents[1] / "clients/known_differences.toml"
 WRAPPER = re.compile(r"ExpressionAttributeValues contains invalid value: (.*?)\.? for key :\w+", re.S)
@@ -65,12 +65,12 @@ class Known:
     rare: bool = False
 
     def matches(self, operation, request, ours, local, table=None):
-        """`ours` and `local` as compare.normal gives them; `table`: the CreateTable request, or None."""
+        """`ours` and `local` as compare.normal gives them; `table` as table_after gives it, or None."""
         if operation != self.operation or not self._tells(ours, local):
             return False
         if self.shape in REQUESTS and not REQUESTS[self.shape](request, table):
             return False
-        if "ItemCollectionMetrics" in ours and not expects_metrics(request, table):
+        if not has_right_metrics(request, ours, table) or not has_right_protection(ours, table):
             return False
         if self.only in OF_INDEXES:
             indexes = [index for index in indexes_of(table) if "Item" in request or index["IndexName"] == request.get("IndexName")]
@@ -118,3 +118,9 @@ def load(path=FILE):
 def find(known, operation, request, ours, local, table=None):
     """The first that matches, or None. `table`: the CreateTable request, where there is one; differences of indexes need it."""
     return next((one for one in known if one.matches(operation, request, ours, local, table)), None)
+
+
+def find_recorded(known, line):
+    """The first that matches a line of known.jsonl, or None."""
+    accepted = line["given"] if isinstance(line["ours"], list) else [*line["given"], line["call"]]
+    return find(known, *line["call"], line["ours"], line["local"], table_after(line["table"], accepted))

@@ -8,6 +8,7 @@ from .request_parts import (
     GLOBAL,
     canonical_key,
     indexes_of,
+    is_protected,
     key_conditions,
     key_names,
     update_actions,
@@ -82,7 +83,7 @@ REQUESTS = {
     "a key condition on a partition key of more than 2048 bytes": _long_partition_key,
     "a start key in a query that can match only one item": _restarts_one_item,
     "one key in two spellings of a number": _two_spellings,
-    "if_not_exists with an attribute that is there, and another that is not":
+    "if_not_exists with a path as its second operand, whatever is stored":
         lambda request, _: re.search(r"if_not_exists\s*\([^,]+,\s*[#\w]", request.get("UpdateExpression") or ""),
     "an operand that makes an index key one of another type":
         lambda request, table: any(not re.fullmatch(r":\w+", one) for one in _index_key_operands(request, table, "SET")),
@@ -91,6 +92,7 @@ REQUESTS = {
     "a change of the table's class": lambda request, _: request.get("TableClass") in TABLE_CLASSES,
     "an invalid TableClass": lambda request, _: request.get("TableClass") not in (None, *TABLE_CLASSES),
     "an empty GlobalSecondaryIndexUpdates": lambda request, _: request.get("GlobalSecondaryIndexUpdates") == [],
-    "time to live disabled where it is not enabled":
+    "a protected table that is deleted": lambda _, table: is_protected(table),
+    "time to live disabled, whether or not it is enabled":
         lambda request, _: (request.get("TimeToLiveSpecification") or {}).get("Enabled") is False,
 }  # fmt: skip

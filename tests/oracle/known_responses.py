@@ -4,7 +4,10 @@ from . import values
 from .request_parts import (
     GLOBAL,
     LOCAL,
+    PROTECTED,
     canonical_key,
+    expects_metrics,
+    is_protected,
     key_conditions,
     key_names,
     named_attributes,
@@ -119,6 +122,25 @@ def _no_metrics(request, ours, local):
     return "ItemCollectionMetrics" in ours and (kept == local or _capacity_not_asked_for(request, kept, local))
 
 
+def has_right_metrics(request, ours, table):
+    """Any ItemCollectionMetrics were asked for, and name exactly the partition keys that the request writes."""
+    if "ItemCollectionMetrics" not in ours:
+        return True
+    if not expects_metrics(request, table):
+        return False
+    writes, metrics = [request], [ours["ItemCollectionMetrics"]]
+    if batch := request.get("RequestItems"):
+        writes = [write.get("PutRequest") or write["DeleteRequest"] for write in batch[values.TABLE]]
+        metrics = ours["ItemCollectionMetrics"].get(values.TABLE, [])
+    written = {str(canonical_key({"pk": (write.get("Item") or write["Key"])["pk"]})) for write in writes}
+    return written == {str(one.get("ItemCollectionKey")) for one in metrics}
+
+
+def has_right_protection(ours, table):
+    """A description shows the deletion protection that was last set."""
+    return isinstance(ours, list) or all(is_protected(one) == is_protected(table) for one in _described(ours) if one)
+
+
 def _described(*responses):
     return [response.get("Table") or response.get("TableDescription") or {} for response in responses]
 
@@ -152,7 +174,7 @@ def _before_the_change(request, ours, local):
         "ProvisionedThroughput": "ProvisionedThroughput" in request or "BillingMode" in request,
         "BillingModeSummary": "BillingMode" in request,
         "AttributeDefinitions": "AttributeDefinitions" in request or any("Delete" in update for update in updates),
-        "DeletionProtectionEnabled": left.get("DeletionProtectionEnabled") and request.get("DeletionProtectionEnabled", True),
+        PROTECTED: left.get(PROTECTED) and request.get(PROTECTED, True),
     }
     changed = [update["Update"]["IndexName"] for update in updates if "Update" in update]
     return _same_table(left, right, [field for field, may in may_differ.items() if may], changed)
@@ -168,7 +190,7 @@ def _provisions_on_demand(request, ours, local):
 def _forgotten(request, ours, local):
     """A DescribeTable after an UpdateTable: protection that DynamoDB Local forgot, throughput that an index keeps on demand."""
     left, right = _described(ours, local)
-    return _same_table(left, right, ["DeletionProtectionEnabled"] if left.get("DeletionProtectionEnabled") else [])
+    return _same_table(left, right, [PROTECTED] if left.get(PROTECTED) else [])
 
 
 def _deleted(request, ours, local):
@@ -218,14 +240,23 @@ def _equals(request, ours, local, index):
     return order[0] == order[1] and sorted(map(str, ours["Items"])) == sorted(map(str, local["Items"]))
 
 
+def _is_entry(request, item, index):
+    """Whether the item has only projected attributes, and all keys unless the request selects attributes."""
+    selects = request.get("ProjectionExpression") or request.get("AttributesToGet")
+    return all(projects(index, name) for name in item) and (selects or item.keys() >= {*key_names(index), *index["TableKeys"]})
+
+
 def _unprojected_filter(request, ours, local, index):
     """A filter names an attribute that the index does not project, and other items pass it.
 
+    The filter is not evaluated, so any items are excused that have the attributes of an index entry.
     With Select=COUNT only the count shows this. The capacity may differ too, but only as _fetched_twice allows."""
     filtered = {*(request.get("ScanFilter") or request.get("QueryFilter") or {}), *named_attributes(request, "FilterExpression")}
     if all(projects(index, name) for name in filtered) or ours.keys() != local.keys():
         return False
     if "Items" in ours and ours["Count"] != len(ours["Items"]):
+        return False
+    if not all(_is_entry(request, item, index) for item in ours.get("Items", [])):
         return False
     left, right = (without(page, "Items", "Count") for page in (ours, local))
     return left == right or _fetched_twice(request, left, right, index)
@@ -261,7 +292,7 @@ DIFFERENCES = {
     "neighbours in maps": _neighbours,
     "an item made by removing": _made_by_removing,
     "item collection metrics": _no_metrics,
-    "removals of an item that is not there": _removes,
+    "nested removals that return no item": _removes,
     "what an update forgets": _forgotten,
     "description of a deleted table": _deleted,
     "description from before the change": _before_the_change,

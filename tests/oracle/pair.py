@@ -54,14 +54,13 @@ class Pair:
         self.local = wire.Connection(local_port)
         self.differences = known.load() if differences is None else differences
         self.calls = 0
-        self.table = None  # the CreateTable request that made it
+        self.table = None  # the CreateTable request that made it, with the current deletion protection
 
     def create(self, schema):
         """A new table of the one name that all calls use, and new connections."""
         self.stator.close()
         self.local.close()
-        self.table = schema.create_table()
-        outcome = self.call("CreateTable", self.table)
+        outcome = self.call("CreateTable", schema.create_table())
         if isinstance(outcome.ours, list) or isinstance(outcome.local, list):
             raise AssertionError(f"the servers do not both create the table\n{outcome}")
 
@@ -84,6 +83,8 @@ class Pair:
         if operation in SETTLING:
             self.stator.settle(values.TABLE)
             self.local.settle(values.TABLE)
+        if isinstance(left, dict):
+            self.table = request_parts.table_after(self.table, [(operation, request)])
         explained = None if left == right else known.find(
             self.differences, operation, request, left, right, self.table)  # fmt: skip
         return Outcome(operation, request, left, right, explained)

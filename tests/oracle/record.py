@@ -99,7 +99,7 @@ def shape_of(outcome):
 
 def examples(differences, recorded, previous):
     """The lines of known.jsonl. A difference that no seed met keeps its previous example, since some need a directed call."""
-    kept = {known.find(differences, *line["call"], line["ours"], line["local"], line["table"]): line for line in previous} | recorded
+    kept = {known.find_recorded(differences, line): line for line in previous} | recorded
     return [kept[one] for one in differences if one in kept]
 
 

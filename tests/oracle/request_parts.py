@@ -5,6 +5,7 @@ import re
 from . import compare, values
 
 GLOBAL, LOCAL = "GlobalSecondaryIndexes", "LocalSecondaryIndexes"
+PROTECTED = "DeletionProtectionEnabled"
 
 
 def without(body, *fields):
@@ -50,6 +51,20 @@ def only_removes(request):
 
 def expects_metrics(request, table):
     return request.get("ReturnItemCollectionMetrics") == "SIZE" and any(index["Local"] for index in indexes_of(table))
+
+
+def is_protected(table):
+    return bool((table or {}).get(PROTECTED))
+
+
+def table_after(table, accepted):
+    """The CreateTable request, with the deletion protection that these accepted (operation, request) pairs leave."""
+    for operation, request in accepted:
+        if operation == "CreateTable":
+            table = request
+        elif operation == "UpdateTable" and request.get(PROTECTED) is not None:
+            table = table | {PROTECTED: request[PROTECTED]}
+    return table
 
 
 def indexes_of(table):

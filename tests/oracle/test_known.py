@@ -2,7 +2,7 @@
 
 import pytest
 
-from . import known, record, values
+from . import known, record, request_parts, values
 
 RULES = known.load()
 A, B, ONE, TEN = {"S": "a"}, {"S": "b"}, {"N": "1"}, {"N": "10"}
@@ -17,11 +17,17 @@ SCHEMA.indexes += [
     values.Index("gsi", {"s": "S", "n": "N"}, "KEYS_ONLY", local=False),
 ]
 TABLE = SCHEMA.create_table()
+PROTECTED_TABLE = TABLE | {PROTECTED: True}
 
 
 def excused(operation, request, ours, local, table=TABLE):
     assert ours != local
     return known.find(RULES, operation, request, ours, local, table) is not None
+
+
+def test_each_predicate_belongs_to_a_rule():
+    assert known.REQUESTS.keys() <= {rule.shape for rule in RULES}
+    assert {*known.DIFFERENCES, *known.OF_INDEXES} == {rule.only for rule in RULES if rule.only}
 
 
 def units(count):
@@ -134,13 +140,23 @@ def test_an_invalid_removal_has_a_nested_path():
     local = [400, "ValidationException", "The document path provided in the update expression is invalid for update"]
     assert excused("UpdateItem", update("REMOVE m.s"), {}, local)
     assert not excused("UpdateItem", update("REMOVE m"), {}, local)
+    assert not excused("UpdateItem", update("REMOVE m.s", "ALL_OLD"), {"Attributes": KEY}, local)
 
 
 def test_metrics_need_the_parameter_and_a_local_index():
-    request, ours = {"Item": KEY, "ReturnItemCollectionMetrics": "SIZE"}, {"ItemCollectionMetrics": {}}
+    request, ours = {"Item": KEY, "ReturnItemCollectionMetrics": "SIZE"}, {"ItemCollectionMetrics": {"ItemCollectionKey": {"pk": A}}}
     assert excused("PutItem", request, ours, {})
     assert not excused("PutItem", {"Item": KEY}, ours, {})
     assert not excused("PutItem", request, ours, {}, TABLE | {"LocalSecondaryIndexes": []})
+    assert not excused("PutItem", request | {"Item": KEY | {"pk": B}}, ours, {})
+
+
+@pytest.mark.parametrize(("keys", "expected"), [([TEN, ONE], True), ([ONE], False), ([ONE, TEN, A], False)])
+def test_metrics_of_a_batch_name_its_partition_keys(keys, expected):
+    writes = [{"PutRequest": {"Item": KEY | {"pk": ONE}}}, {"DeleteRequest": {"Key": KEY | {"pk": {"N": "1e1"}}}}]
+    request = {"RequestItems": {"oracle": writes}, "ReturnItemCollectionMetrics": "SIZE"}
+    ours = {"ItemCollectionMetrics": {"oracle": [{"ItemCollectionKey": {"pk": key}} for key in keys]}}
+    assert excused("BatchWriteItem", request, ours, {}) == expected
 
 
 @pytest.mark.parametrize(("asked", "other", "ours", "local"), [("t", "s", 1.5, 0.5), ("s", "t", 0.5, 1.5)])
@@ -163,7 +179,11 @@ def test_an_unprojected_filter_excuses_only_the_items_and_their_count(index):
     request = {"IndexName": index, "FilterExpression": "attribute_exists(t)"}
     assert excused("Scan", request, page(1), page(1, KEY))
     assert excused("Scan", request | {"Select": "COUNT"}, {"Count": 0}, {"Count": 1})
-    assert excused("Scan", {"IndexName": index, "ScanFilter": {"t": {"ComparisonOperator": "NULL"}}}, page(1, KEY), page(1))
+    entry = KEY | {"s": A} | ({"n": ONE} if index == "gsi" else {})
+    assert excused("Scan", {"IndexName": index, "ScanFilter": {"t": {"ComparisonOperator": "NULL"}}}, page(1, entry), page(1))
+    assert excused("Scan", request | {"ProjectionExpression": "pk, sk"}, page(1, KEY), page(1))
+    assert not excused("Scan", request, page(1, KEY), page(1))
+    assert not excused("Scan", request, page(1, entry | {"junk": A}), page(1))
     assert not excused("Scan", request | {"FilterExpression": "attribute_exists(s)"}, page(1), page(1, KEY))
     assert not excused("Scan", request, page(2), page(1, KEY))
     assert not excused("Scan", request, page(1) | {"Count": 1}, page(1, KEY))
@@ -178,9 +198,9 @@ def test_a_filter_on_a_local_index_differs_only_in_a_scan_that_fetches_nothing()
         assert not excused("Scan", request | fetch, page(1), page(1, KEY))
 
 
-def described(operation, request, *descriptions):
+def described(operation, request, *descriptions, table=TABLE):
     field = "Table" if operation == "DescribeTable" else "TableDescription"
-    return excused(operation, request, *({field: {THROUGHPUT: ZERO, PROTECTED: False} | one} for one in descriptions))
+    return excused(operation, request, *({field: {THROUGHPUT: ZERO, PROTECTED: False} | one} for one in descriptions), table)
 
 
 def indexed(throughput=None, items=0):
@@ -197,9 +217,19 @@ def test_only_an_index_on_demand_has_zero_throughput(operation):
 
 
 @pytest.mark.parametrize("operation", ["DescribeTable", "UpdateTable"])
-def test_stator_may_not_forget_protection(operation):
-    assert described(operation, {}, {PROTECTED: True}, {})
-    assert not described(operation, {}, {}, {PROTECTED: True})
+def test_stator_may_not_forget_or_invent_protection(operation):
+    assert described(operation, {}, {PROTECTED: True}, {}, table=PROTECTED_TABLE)
+    assert not described(operation, {}, {}, {PROTECTED: True}, table=PROTECTED_TABLE)
+    assert not described(operation, {}, {PROTECTED: True}, {})
+
+
+@pytest.mark.parametrize(
+    ("call", "expected"),
+    [(("UpdateTable", {THROUGHPUT: FIVE}), True), (("UpdateTable", {PROTECTED: False}), False), (("CreateTable", TABLE), False)],
+)
+def test_only_a_table_that_is_still_protected_may_refuse_deletion(call, expected):
+    table = request_parts.table_after(TABLE, [("UpdateTable", {PROTECTED: True}), call])
+    assert excused("DeleteTable", {}, [400, "ValidationException", ""], {"TableDescription": {}}, table) == expected
 
 
 @pytest.mark.parametrize(
@@ -213,7 +243,7 @@ def test_stator_may_not_forget_protection(operation):
     ],
 )
 def test_an_updated_table_differs_only_as_the_request_explains(change, ours, local):
-    assert described("UpdateTable", change, ours, local)
+    assert described("UpdateTable", change, ours, local, table=PROTECTED_TABLE if PROTECTED in ours else TABLE)
     assert not described("UpdateTable", {PROTECTED: False}, ours, local)
 
 
@@ -262,7 +292,7 @@ NEAR_MISSES = {
     "an empty Global": ({"GlobalSecondaryIndexUpdates": []}, {"GlobalSecondaryIndexUpdates": [{"Delete": {}}]}),
     "time to live": ({"TimeToLiveSpecification": {"Enabled": False}}, {"TimeToLiveSpecification": {"Enabled": True}}),
 }
-# A DeleteTable request does not show whether the table is protected.
+# A DeleteTable request does not show whether the table is protected, so that rule has its own test.
 ONE_SIDED = {
     rule.shape: rule
     for rule in RULES
@@ -280,7 +310,7 @@ def test_a_request_that_only_one_server_accepts_has_the_shape_of_its_rule(shape)
 
 
 def test_a_recording_keeps_the_examples_that_no_seed_replaces():
-    old = {"table": None, "call": ["DeleteItem", {}], "ours": {}, "local": units(1)}
+    old = {"table": None, "given": [], "call": ["DeleteItem", {}], "ours": {}, "local": units(1)}
     new, unknown = old | {"table": TABLE}, old | {"local": units(2)}
     rule = known.find(RULES, "DeleteItem", {}, {}, units(1))
     assert record.examples(RULES, {}, [old, unknown]) == [old]

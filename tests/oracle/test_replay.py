@@ -84,7 +84,7 @@ def test_known_differences(connection):
         given = answered(connection, operation, request)
         if given != line["ours"]:
             wrong.append(f"line {number}: {operation} {request}\n  expected {line['ours']}\n  given    {given}")
-        elif known.find(entries, operation, request, given, line["local"], line["table"]) is None:
+        elif known.find_recorded(entries, line) is None:
             wrong.append(f"line {number}: {operation} {request} differs from DynamoDB Local, and no entry says why")
     assert not wrong, "\n".join(wrong[:10])
 
@@ -93,7 +93,7 @@ def test_each_known_difference_is_met():
     """But for the rare ones, which are such that no recorded call meets them."""
     recorded = lines("known.jsonl")
     entries = known.load()
-    first = [known.find(entries, *line["call"], line["ours"], line["local"], line["table"]) for line in recorded]
+    first = [known.find_recorded(entries, line) for line in recorded]
     unmet = [(one.operation, one.shape, one.ours) for one in entries if not one.rare and one not in first]
     assert unmet == [], "entries of known_differences.toml that no call of known.jsonl meets"
     common = [(one.operation, one.shape, one.ours) for one in first if one is not None and one.rare]
