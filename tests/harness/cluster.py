@@ -14,7 +14,7 @@ import subprocess
 from harness.base_cluster import BaseCluster
 from harness.ports import FIRST_PORTS
 from harness.server import BINARY, WATCHED
-from harness.waiting import DEADLINE_S, wait_until
+from harness.waiting import DEADLINE_S, INTERVAL_S, WHOLE_INTERVAL_S, wait_until
 
 
 class CommandFailed(Exception):
@@ -153,17 +153,18 @@ class Cluster(BaseCluster):
             if node["id"] not in self.down and not process_runs(node["pid"]):
                 raise CommandFailed(f"node {node['id']} ended by itself\n{self.log_tail()}")
 
-    def wait_for(self, condition, what, deadline=DEADLINE_S):
+    def wait_for(self, condition, what, deadline=DEADLINE_S, interval=INTERVAL_S):
         """Asks condition(status) until it is true; returns that status."""
         return wait_until(
             lambda: condition(status := self.status()) and status,
             lambda: f"{what}\n{json.dumps(self.status())}\n{self.log_tail()}",
             deadline,
+            interval,
         )
 
     def wait_until_whole(self, deadline=DEADLINE_S):
         """Every node is ready, every partition has a leader and as many replicas as it should, none lags behind."""
-        return self.wait_for(lambda status: is_whole(status, self.size), "the cluster is whole", deadline)
+        return self.wait_for(lambda status: is_whole(status, self.size), "the cluster is whole", deadline, WHOLE_INTERVAL_S)
 
     def leader_of(self, table):
         """The node that leads the table's first partition, once there is one."""

@@ -16,7 +16,7 @@ from harness.networks import TEST, Network
 from harness.ports import free_ports
 from harness.server import BINARY
 from harness.small_disk import SmallDisk
-from harness.waiting import DEADLINE_S, wait_until
+from harness.waiting import DEADLINE_S, WHOLE_INTERVAL_S, wait_until
 
 
 @dataclasses.dataclass
@@ -184,7 +184,7 @@ class Nodes(BaseCluster):
 
     def wait_until_whole(self, deadline=DEADLINE_S):
         """Every node is ready and knows the leader of each partition, none lags behind. Returns the status."""
-        status = wait_until(lambda: self._ended() or self._status_if_whole(), "the cluster is whole", deadline)
+        status = wait_until(lambda: self._ended() or self._status_if_whole(), "the cluster is whole", deadline, WHOLE_INTERVAL_S)
         self.check()
         return status
 

@@ -6,17 +6,17 @@ import time
 DEADLINE_S = 180
 # The backup planner also runs once a minute without being woken. A wait that has to notice a lost wake-up must end before that.
 WAKE_UP_DEADLINE_S = 50
-# A poll can cost tens of milliseconds of CPU time, which the awaited work needs. So the interval grows with the wait.
-INTERVAL_S, INTERVAL_MAX_S = 0.02, 0.2
+INTERVAL_S = 0.02
+# Asking whether a cluster is whole costs tens of milliseconds of CPU time, which the nodes need to become so.
+WHOLE_INTERVAL_S = 0.15
 
 
-def wait_until(condition, what, seconds=DEADLINE_S, interval=None):
+def wait_until(condition, what, seconds=DEADLINE_S, interval=INTERVAL_S):
     """Returns the first true value of condition(). `what` is the text for a failure, or a function that returns it."""
-    start = time.monotonic()
+    end = time.monotonic() + seconds
     while not (value := condition()):
-        waited = time.monotonic() - start
-        assert waited < seconds, f"not within {seconds} s: {what() if callable(what) else what}"
-        time.sleep(min(max(INTERVAL_S, waited / 8), INTERVAL_MAX_S) if interval is None else interval)
+        assert time.monotonic() < end, f"not within {seconds} s: {what() if callable(what) else what}"
+        time.sleep(interval)
     return value
 
 
