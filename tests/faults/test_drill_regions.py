@@ -5,7 +5,6 @@ import contextlib
 import json
 import random
 import subprocess
-import threading
 import time
 
 import pytest
@@ -25,6 +24,7 @@ from harness.regions import (
 from harness.server import BINARY
 from harness.waiting import wait_until
 from harness.webhook import Webhook
+from harness.workload import Workload
 
 RETENTION_S = 3
 KEYS = 200
@@ -37,37 +37,38 @@ INDEX = {
 }
 
 
-class Writer(threading.Thread):
+class Writer(Workload):
     """Puts and deletes items that all writers share, and numbers items of its own."""
 
     def __init__(self, name, client, table):
-        super().__init__(name=name, daemon=True)
-        self.client, self.table = client, table
+        super().__init__(None, table)
+        self.name, self.client = name, client
         self.random = random.Random(name)
-        self.stop = threading.Event()
-        self.writes = 0
         self.own = []
         self.failures = []
+        self.repeat(self.write)
 
     def change(self, key):
         if self.random.random() < 0.25:
             return {"DeleteRequest": {"Key": {"pk": {"S": key}}}}
-        attributes = {"pk": key, "group": f"g{self.random.randrange(5)}", "by": f"{self.name} {self.writes}"}
+        attributes = {"pk": key, "group": f"g{self.random.randrange(5)}", "by": f"{self.name} {self.responses}"}
         return {"PutRequest": {"Item": {name: {"S": value} for name, value in attributes.items()}}}
 
-    def run(self):
-        while not self.stop.is_set():
-            own = f"{self.name}-{len(self.own)}"
-            changes = [self.change(f"k{key}") for key in self.random.sample(range(KEYS), BATCH)]
-            try:
-                left = self.client.batch_write_item(RequestItems={self.table: changes})["UnprocessedItems"]
-                self.client.put_item(TableName=self.table, Item={"pk": {"S": own}})
-            except (BotoCoreError, ClientError) as error:
-                self.failures.append(error)
-                continue
-            self.failures += left.values()
-            self.own.append(own)
-            self.writes += BATCH
+    def write(self, _turn):
+        own = f"{self.name}-{len(self.own)}"
+        changes = [self.change(f"k{key}") for key in self.random.sample(range(KEYS), BATCH)]
+        try:
+            left = self.client.batch_write_item(RequestItems={self.table: changes})["UnprocessedItems"]
+            self.client.put_item(TableName=self.table, Item={"pk": {"S": own}})
+        except (BotoCoreError, ClientError) as error:
+            self.failures.append(error)
+            return
+        self.failures += left.values()
+        self.own.append(own)
+        self.responses += BATCH
+
+    def check(self):
+        assert set(self.own) - items_of(self.client, self.table, ConsistentRead=True).keys() == set()
 
 
 def stator(*words, key=None, stdin=""):
@@ -96,9 +97,9 @@ def test_regions_converge_after_kills_and_a_long_cut(request, tmp_path, long_run
         writers = [Writer(f"{EAST}-{number}", clients[EAST], table) for number in range(2)]
 
         def go_on(at_least_until=0.0):
-            goal = sum(writer.writes for writer in writers) + share
+            goal = sum(writer.responses for writer in writers) + share
             wait_until(
-                lambda: sum(writer.writes for writer in writers) >= goal and time.monotonic() > at_least_until, "writes", 900
+                lambda: sum(writer.responses for writer in writers) >= goal and time.monotonic() > at_least_until, "writes", 900
             )
 
         def kill_leader(name):
@@ -133,21 +134,21 @@ def test_regions_converge_after_kills_and_a_long_cut(request, tmp_path, long_run
                 writer.start()
             go_on(at_least_until=time.monotonic() + 4 * RETENTION_S)
             for writer in hasty:
-                writer.stop.set()
-                writer.join()
-                assert (writer.failures, writer.writes > 0) == ([], True)
+                writer.stop()
+                assert (writer.failures, writer.responses > 0) == ([], True)
             kill_leader(EAST)
             regions.run("heal")
             kill_leader(WEST)
         finally:
             for writer in writers:
-                writer.stop.set()
+                writer.stopping.set()
             for writer in writers:
-                writer.join()
+                writer.stop()
 
         both = list(clients.values())
         items = wait_until_equal(both, table, 300, ConsistentRead=True)
-        assert [own for writer in writers for own in writer.own if own not in items] == []
+        for writer in writers:
+            writer.check()
         indexed = {key: item for key, item in items.items() if "group" in item}
         wait_until(
             lambda: all(items_of(client, table, IndexName="by-group") == indexed for client in both), "the indexes agree"
@@ -168,5 +169,5 @@ def test_regions_converge_after_kills_and_a_long_cut(request, tmp_path, long_run
         wait_until(trigger_sees_the_east, "the west's trigger gets a write of the east")
         for cluster in regions.clusters.values():
             cluster.check()
-        progress(f"{sum(writer.writes for writer in writers)} conflicting writes; both regions have the same {len(items)} items")
+        progress(f"{sum(writer.responses for writer in writers)} conflicting writes; both regions have the same {len(items)} items")
         regions.run("stop")

@@ -3,9 +3,8 @@
 Short in CI; tests/run --long has 200,000 items and 500 writes a second.
 """
 
-import collections
+import contextlib
 import random
-import threading
 import time
 
 import pytest
@@ -14,6 +13,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
 from harness.tables import GROUP_DEFINITIONS, GROUP_INDEX
 from harness.waiting import wait_until
+from harness.workload import Workload
 
 GROUPS = 50
 WRITERS = 4
@@ -26,33 +26,34 @@ def item(number, draw):
     return made
 
 
-class Writer(threading.Thread):
-    """Puts, moves and deletes items at a steady rate, through whichever node answers."""
+class Writers(Workload):
+    """Put, move and delete items at a steady rate, through each node in turn."""
 
-    def __init__(self, cluster, table, items, rate, seed):
-        super().__init__()
+    pause_s = 0
+
+    def __init__(self, cluster, table, items, rate, timeout):
+        super().__init__(cluster, table)
+        self.items, self.interval, self.timeout = items, WRITERS / rate, timeout
         self.clients = [cluster.client(number) for number in cluster.numbers]
-        self.table, self.items, self.rate = table, items, rate
-        self.draw = random.Random(seed)
-        self.stop = threading.Event()
-        self.outcomes = collections.Counter()
+        self.begun = time.monotonic()
+        for seed in range(WRITERS):
+            self.repeat(self._write, random.Random(seed))
 
-    def run(self):
-        begun = time.monotonic()
-        sent = 0
-        while not self.stop.is_set():
-            client = self.clients[sent % len(self.clients)]
-            number = self.draw.randrange(self.items + self.items // 10)
-            try:
-                if self.draw.random() < 0.25:
-                    client.delete_item(TableName=self.table, Key={"pk": {"S": f"p{number:07}"}})
-                else:
-                    client.put_item(TableName=self.table, Item=item(number, self.draw))
-                self.outcomes["answered"] += 1
-            except (BotoCoreError, ClientError):  # its endpoint is down: the next one is another
-                self.outcomes["failed"] += 1
-            sent += 1
-            time.sleep(max(0, begun + sent / self.rate - time.monotonic()))
+    def _write(self, draw, turn):
+        client = self.clients[turn % len(self.clients)]
+        number = draw.randrange(self.items + self.items // 10)
+        with contextlib.suppress(BotoCoreError, ClientError):  # The node may be down.
+            if draw.random() < 0.25:
+                client.delete_item(TableName=self.table, Key={"pk": {"S": f"p{number:07}"}})
+            else:
+                client.put_item(TableName=self.table, Item=item(number, draw))
+            self.responses += 1
+        self.stopping.wait(self.begun + turn * self.interval - time.monotonic())
+
+    def check(self):
+        client = self.clients[0]
+        base = {pk: one for pk, one in all_items(client, self.table, ConsistentRead=True).items() if "group" in one}
+        wait_until(lambda: all_items(client, self.table, IndexName="by-group") == base, "the index is the table", self.timeout)
 
 
 def all_items(client, table, **more):
@@ -82,15 +83,7 @@ def test_an_index_made_under_writes_and_kills_is_the_table(own_cluster, long_run
     )
     draw = random.Random(7)
     tables.put_many(client, table, [item(number, draw) for number in range(count)])
-    writers = [Writer(cluster, table, count, rate / WRITERS, seed) for seed in range(WRITERS)]
-    for writer in writers:
-        writer.start()
-
-    def answered():
-        return sum(writer.outcomes["answered"] for writer in writers)
-
-    try:
-        wait_until(lambda: answered() >= 50, "writes are answered", patience)
+    with Writers(cluster, table, count, rate, patience).running() as writers:
         begun = time.monotonic()
         client.update_table(TableName=table, AttributeDefinitions=GROUP_DEFINITIONS, GlobalSecondaryIndexUpdates=[{"Create": GROUP_INDEX}])
         killed = [kill_the_leader(cluster, table) for _ in range(2)]
@@ -101,13 +94,4 @@ def test_an_index_made_under_writes_and_kills_is_the_table(own_cluster, long_run
 
         wait_until(active, "the index is active", patience)
         built = time.monotonic() - begun
-        wait_until(lambda: answered() >= 200, "writes go on", patience)
-    finally:
-        for writer in writers:
-            writer.stop.set()
-        for writer in writers:
-            writer.join()
-    base = {pk: one for pk, one in all_items(client, table, ConsistentRead=True).items() if "group" in one}
-    wait_until(lambda: all_items(client, table, IndexName="by-group") == base, "the index is the table", patience)
-    outcomes = sum((writer.outcomes for writer in writers), collections.Counter())
-    progress(f"{count} items, nodes {killed} killed, active after {built:.1f} s; {len(base)} entries; writes: {dict(outcomes)}")
+    progress(f"{count} items, nodes {killed} killed, active after {built:.1f} s; {writers.responses} writes")

@@ -30,11 +30,11 @@ JOINS_MAX, SPLITS_MAX = 2, 10
 
 
 def registers(run):
-    return Drill(run.cluster, run.request.getfixturevalue("checker"), run.request.node.name, run.say)
+    return Drill(run.cluster, run.request.getfixturevalue("checker"), run.request.node.name, run.say, seed=run.seed)
 
 
 def ledger(run):
-    load = Load(run.cluster, run.say)
+    load = Load(run.cluster, run.say, seed=run.seed)
     load.enough = 60
     return load
 
@@ -47,7 +47,7 @@ def bank(run):
         return run.cluster.client(number % 3 + 1, read_timeout=5)
 
     clients, accounts = (50, 100) if run.is_long else (6, 9)
-    return Bank(run.cluster, run.cluster.client(), client_of, run.say, clients=clients, accounts=accounts)
+    return Bank(run.cluster, run.cluster.client(), client_of, run.say, clients=clients, accounts=accounts, seed=run.seed)
 
 
 class FollowedWriters(Writers):
@@ -77,7 +77,7 @@ class Stream(FollowedWriters):
         reader.read_out()
         reader.check_order()
         assert reader.table() == self.items()
-        assert not self.missing_puts(reader.records)
+        assert not self.missing_writes(reader.records)
 
     def check(self):
         self.check_reader(self.reader)

@@ -58,6 +58,8 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
     ended = time.time()
     wait_until(lambda: latest(client, table) > ended, "the archive follows")
     writers.stop()
+    cluster.wait_until_whole()
+    writers.check()
     draw = random.Random(7)
     moments = [draw.randint(int(begun) + 1, int(ended)) for _ in range(50 if long_run else 3)]
     for number, moment in enumerate(moments):

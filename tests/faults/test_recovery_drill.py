@@ -17,6 +17,7 @@ from harness.numbered_changes import (
     NumberedChanges,
     NumberedWriters,
     contradictions,
+    numbers_in,
     numbers_of,
     possible,
 )
@@ -87,19 +88,16 @@ def test_drawn_seconds_are_states_that_the_history_allows(own_cluster, tmp_path,
     client = cluster.client(attempts=8)
     table = tables.create(client)
     client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
-    writers = NumberedWriters(table, cluster.addresses(), items=ITEMS_LONG if long_run else ITEMS, rate=RATE, seed=fault_seed)
-    writers.start()
-    wait_until(lambda: len(set(restorable(client, table))) == 2, "the items were read once")
-    faults = Faults(cluster, table, draw)
-    for number in range(ROUNDS_LONG if long_run else ROUNDS):
-        time.sleep(PAUSE_LONG_S if long_run else PAUSE_S)
-        faults.round(number)
-        writers.check()
-        cluster.check()
-        if long_run:
-            progress(f"round {number + 1}: {writers.history.outcomes()}; {len(partitions(cluster.status(), table))} partitions")
-    cluster.wait_until_whole()
-    history = writers.finish()
+    writers = NumberedWriters(cluster, table, items=ITEMS_LONG if long_run else ITEMS, rate=RATE, seed=fault_seed)
+    history, faults = writers.history, Faults(cluster, table, draw)
+    with writers.running():
+        wait_until(lambda: len(set(restorable(client, table))) == 2, "the items were read once")
+        for number in range(ROUNDS_LONG if long_run else ROUNDS):
+            time.sleep(PAUSE_LONG_S if long_run else PAUSE_S)
+            faults.round(number)
+            writers.wait_for_progress()
+            if long_run:
+                progress(f"round {number + 1}: {history.outcomes()}; {len(partitions(cluster.status(), table))} partitions")
     ended = time.time() + 1
     wait_until(lambda: restorable(client, table)[1] >= ended, "the archive follows")
     progress(f"{history.outcomes()}; {len(faults.moments)} leaders killed, {len(partitions(cluster.status(), table))} partitions")
@@ -123,10 +121,7 @@ def test_drawn_seconds_are_states_that_the_history_allows(own_cluster, tmp_path,
         for name, second in together.items():
             whole = lambda name=name: client.describe_table(TableName=name)["Table"]["TableStatus"] == "ACTIVE"
             wait_until(whole, f"{name} is whole", RESTORE_TIMEOUT_S)
-            items = tables.scan_all(
-                client, name, ConsistentRead=True, ProjectionExpression="pk, #change", ExpressionAttributeNames={"#change": "change"}
-            )
-            check(numbers_of(items), second, "restored in the cluster")
+            check(numbers_in(client, name), second, "restored in the cluster")
             client.delete_table(TableName=name)
         progress(f"{first + len(together)} seconds restored, the last ones in {time.monotonic() - begun:.1f} s")
     cluster.stop()

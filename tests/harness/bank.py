@@ -28,14 +28,14 @@ class Bank(Workload):
 
     pause_s = 0
 
-    def __init__(self, cluster, client, client_of, say, *, clients, accounts):
+    def __init__(self, cluster, client, client_of, say, *, clients, accounts, seed=0):
         names = [tables.create(client, prefix="bank") for _ in range(TABLES)]
         super().__init__(cluster, names[0], say)
         self.client, self.tables = client, names
         self.accounts = [(names[number % TABLES], f"account-{number}") for number in range(accounts)]
         self.numbers = itertools.count(1)
         self.amounts = {}  # by the number of a transfer: what it adds to each of its accounts
-        self._clients = [_Client(self, client_of(number), number) for number in range(clients)]
+        self._clients = [_Client(self, client_of(number), seed + number) for number in range(clients)]
         for one in self._clients:
             self.repeat(one.step)
 
@@ -68,9 +68,9 @@ class Bank(Workload):
 class _Client:
     """One client. Asks again with the same token until it knows the outcome."""
 
-    def __init__(self, bank, client, number):
+    def __init__(self, bank, client, seed):
         self.bank, self.client = bank, client
-        self.draw = random.Random(number)
+        self.draw = random.Random(seed)
         self.seen, self.whole = [], 0
 
     def step(self, _turn):

@@ -19,7 +19,8 @@ LOOK_S = 0.05
 class Drill(Workload):
     """A cluster of tables with one partition, a table in it, and the load."""
 
-    def __init__(self, cluster, checker, name, say, *, rate=100, timeout=PATIENT_S, body_bytes=100, clients=8, hasty=HASTY_S):
+    def __init__(self, cluster, checker, name, say, *, rate=100, timeout=PATIENT_S, body_bytes=100, clients=8, hasty=HASTY_S,
+                 seed=1):
         super().__init__(cluster, tables.create(cluster.client()), say)
         self.checker = checker
         self.name = name
@@ -28,7 +29,7 @@ class Drill(Workload):
         self.writer = SteadyWriter(
             self.table, cluster.addresses(), rate=rate, timeout=timeout, body_bytes=body_bytes
         )
-        self.registers = RegisterClients(self.table, cluster.addresses(), clients=clients, hasty=hasty)
+        self.registers = RegisterClients(self.table, cluster.addresses(), clients=clients, hasty=hasty, seed=seed)
 
     def start(self):
         self.writer.start()

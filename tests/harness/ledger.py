@@ -33,10 +33,10 @@ class Ledger:
 
 
 class Writer:
-    def __init__(self, number, client, load):
+    def __init__(self, number, client, load, seed):
         self.number, self.client, self.load = number, client, load
         self.ledger = Ledger(number)
-        self.random = random.Random(number)
+        self.random = random.Random(seed + number)
 
     def key(self, name):
         return {"pk": {"S": f"w{self.number}"}, "sk": {"S": name}}
@@ -162,11 +162,11 @@ class Load(Workload):
 
     pause_s, enough = 0, 200
 
-    def __init__(self, cluster, say, writers=6):
+    def __init__(self, cluster, say, writers=6, seed=0):
         super().__init__(cluster, tables.create(cluster.client(), sort_key=True), say)
         self.replicated = not isinstance(cluster, Server)
         clients = self._clients()
-        self.writers = [Writer(number, clients[number % len(clients)], self) for number in range(writers)]
+        self.writers = [Writer(number, clients[number % len(clients)], self, seed) for number in range(writers)]
         for writer in self.writers:
             self.repeat(writer.step)
 

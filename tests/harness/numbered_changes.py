@@ -9,12 +9,13 @@ import collections
 import itertools
 import json
 import random
-import threading
 import time
 from array import array
 from typing import NamedTuple
 
+from harness import tables
 from harness.exchanges import Exchanges, NotSent, Unanswered
+from harness.workload import Workload
 
 NO_ITEM = 0  # in the place of a change's number
 NEVER = float("inf")
@@ -104,35 +105,22 @@ def contradictions(history, held, second):
     return wrong
 
 
-class NumberedWriters(threading.Thread):
-    """Clients that put, update and delete items at a steady rate, from start() to finish(). `addresses`: (host, port)."""
+class NumberedWriters(Workload):
+    """Clients that put, update and delete items at a steady rate. They share one thread."""
 
-    def __init__(self, table, addresses, *, items, rate, seed, clients=32, body_bytes=900):
-        super().__init__(name="numbered-writers", daemon=True)
-        self.table, self.items, self.rate = table, items, rate
+    def __init__(self, cluster, table, *, items, rate, seed, clients=32, body_bytes=900):
+        super().__init__(cluster, table)
+        self.items, self.rate = items, rate
         self.history = NumberedChanges()
-        self._wrong = None
         self._clients, self._body_bytes = clients, body_bytes
-        self._addresses = itertools.cycle(addresses)
+        self._addresses = itertools.cycle(cluster.addresses())
         self._draw = random.Random(seed)
-        self._done = threading.Event()
-
-    def finish(self):
-        """Raises what went wrong; returns the history."""
-        self._done.set()
-        self.join()
-        self.check()
-        return self.history
+        self.repeat(lambda _turn: asyncio.run(self._work()))
 
     def check(self):
-        if self._wrong:
-            raise self._wrong
-
-    def run(self):
-        try:
-            asyncio.run(self._work())
-        except Exception as error:  # noqa: BLE001 - whatever it is, check() raises it
-            self._wrong = error
+        """Each item has a change that may have been its last."""
+        wrong = contradictions(self.history, numbers_in(self.cluster.client(), self.table), time.time() + SLACK_S)
+        assert not wrong, "\n".join(wrong[:5])
 
     async def _work(self):
         self._exchanges = Exchanges()
@@ -143,7 +131,7 @@ class NumberedWriters(threading.Thread):
         self._exchanges.close()
 
     async def _client(self):
-        while not self._done.is_set():
+        while not self.stopping.is_set():
             await asyncio.sleep(max(0, self._since + next(self._turns) / self.rate - time.monotonic()))
             await self._change()
 
@@ -157,11 +145,14 @@ class NumberedWriters(threading.Thread):
                 status, answer = await self._exchanges.call(next(self._addresses), operation, body, TIMEOUT_S)
                 break
             except NotSent:  # that node is down: the next one
+                if self.stopping.is_set():
+                    return
                 await asyncio.sleep(0.01)
             except Unanswered:
                 return
         if status == 200:
             self.history.acknowledge(number)
+            self.responses += 1
         elif status == 503 or b"Throttling" in answer:
             self.history.refuse(number)
         elif status != 500:
@@ -181,6 +172,11 @@ class NumberedWriters(threading.Thread):
             "ExpressionAttributeNames": {"#change": "change"},
             "ExpressionAttributeValues": {":change": value, ":body": body},
         }
+
+
+def numbers_in(client, table):
+    projection = {"ProjectionExpression": "pk, #change", "ExpressionAttributeNames": {"#change": "change"}}
+    return numbers_of(tables.scan_all(client, table, ConsistentRead=True, **projection))
 
 
 def numbers_of(items):

@@ -16,12 +16,16 @@ WRITERS = 3
 KEYS = 60  # of each writer
 
 
+def _identity(effect, item):
+    return effect, item["pk"]["S"], item.get("turn", {}).get("N")
+
+
 class Writers(Workload):
     """Puts, updates and deletions, which may fail. Each item is one writer's. Each node in `pinned` gets one more writer."""
 
     def __init__(self, cluster, table, seed, pinned=()):
         super().__init__(cluster, table)
-        self._puts = set()  # (key, turn) of each acknowledged put
+        self._acknowledged = set()  # A write is identified by the version of the item that it created or removed.
         turns = itertools.count()
         clients = [balanced_client(cluster, turns) for _ in range(WRITERS)]
         for number, client in enumerate([*clients, *map(cluster.client, pinned)]):
@@ -29,15 +33,18 @@ class Writers(Workload):
 
     def _write(self, client, number, draw, turn):
         key, choice = {"pk": {"S": f"w{number}-{draw.randrange(KEYS)}"}}, draw.random()
+        version = {**key, "turn": {"N": str(turn)}}
         try:
             if choice < 0.2:
-                client.delete_item(TableName=self.table, Key=key)
+                if old := client.delete_item(TableName=self.table, Key=key, ReturnValues="ALL_OLD").get("Attributes"):
+                    self._acknowledged.add(_identity("removed", old))
             elif choice < 0.5:
-                client.put_item(TableName=self.table, Item={**key, "turn": {"N": str(turn)}})
-                self._puts.add((key["pk"]["S"], str(turn)))
+                client.put_item(TableName=self.table, Item=version)
+                self._acknowledged.add(_identity("created", version))
             else:
-                one = {":one": {"N": "1"}}
-                client.update_item(TableName=self.table, Key=key, UpdateExpression="ADD n :one", ExpressionAttributeValues=one)
+                expression, values = "ADD n :one SET turn = :turn", {":one": {"N": "1"}, ":turn": version["turn"]}
+                client.update_item(TableName=self.table, Key=key, UpdateExpression=expression, ExpressionAttributeValues=values)
+                self._acknowledged.add(_identity("created", version))
             self.responses += 1
         except ClientError as error:
             if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
@@ -50,15 +57,17 @@ class Writers(Workload):
 
     _final_items = functools.cached_property(items)
 
-    def missing_puts(self, records):
-        """The acknowledged puts without a record. Comparing the records with the table misses a write that both have lost."""
-        images = (record["dynamodb"].get("NewImage", {}) for record in records)
-        return self._puts - {(image["pk"]["S"], image["turn"]["N"]) for image in images if image.keys() == {"pk", "turn"}}
+    def missing_writes(self, records):
+        """The acknowledged writes without a record. Comparing the records with the table misses a write that both have lost."""
+        changes = (record["dynamodb"] for record in records)
+        return self._acknowledged - {
+            _identity("created", one["NewImage"]) if "NewImage" in one else _identity("removed", one["OldImage"]) for one in changes
+        }
 
     def is_rebuilt_by(self, records):
         """The writers have stopped, so the table is scanned only once."""
         records = list(records)
         try:
-            return rebuilt(records) == self._final_items and not self.missing_puts(records)
+            return rebuilt(records) == self._final_items and not self.missing_writes(records)
         except (AssertionError, KeyError):  # a shard is behind another one
             return False

@@ -20,9 +20,10 @@ inline ReplicaAddress replica_of(uint64_t partition) { return address(partition,
 inline std::string data_of(uint64_t partition, Index index, Term term) {
   const std::string text =
       std::to_string(partition) + "/" + std::to_string(index) + "/" + std::to_string(term) + " ";
-  std::string data;
+  std::string data = text;
   const size_t size = 300 + (partition * 977 + index * 613 + term * 131) % 5000;
-  while (data.size() < size) data += text;
+  while (data.size() < size) data += data;  // Doubling matters, since the crash tests call this for every entry of every run.
+  data.resize(size);
   return data;
 }
 
