@@ -144,9 +144,9 @@ def needs_conda_forge(item):
     return "object_store" in item.fixturenames or "actionlint" in item.fixturenames or "bucket" in parameters
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def object_store(tmp_path_factory):
-    """One that speaks S3, for the whole run; each test makes its own buckets."""
+    """One that speaks S3. It ends with the file, since it uses CPU time even while idle. Each test makes its own buckets."""
     why_not = stores.why_not()
     if why_not:
         pytest.skip(why_not)

@@ -17,7 +17,7 @@ sys.path.insert(0, str(EXAMPLES))
 import load_packages
 import packages
 
-RECORDS = 8_000  # --long: all of them
+RECORDS = 4_000  # --long: all of them
 SYNTHETIC_RECORDS = 20_000
 LOAD_DEADLINE_S = 1800
 

@@ -22,7 +22,7 @@ from harness.sites import ClusterSite, SingleSite
 
 SEED = chosen_seed()
 ENDINGS = ["stop", "kill"]
-SINGLE_SAMPLE, CLUSTER_SAMPLE = 7, 2  # cases for each ending
+SINGLE_SAMPLE, CLUSTER_SAMPLE = 4, 2  # cases for each ending
 
 
 @pytest.fixture

@@ -19,8 +19,8 @@ FLAGS = [
 
 @contextlib.contextmanager
 def chromium():
-    program = shutil.which("chromium")
-    assert program, "chromium is not on the PATH: deploy/install test installs it"
+    program = shutil.which("chromium-headless-shell")  # The full browser spends CPU time on a window for each page.
+    assert program, "chromium-headless-shell is not on the PATH: deploy/install test installs it"
     expect.set_options(timeout=WAIT_MS)
     with sync_playwright() as playwright, contextlib.closing(playwright.chromium.launch(executable_path=program, args=FLAGS)) as one:
         yield one

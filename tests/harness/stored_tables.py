@@ -9,6 +9,7 @@ import collections
 import functools
 import hashlib
 import json
+import math
 import os
 import pathlib
 import shlex
@@ -23,6 +24,7 @@ from harness.seeds import chosen_seed
 
 ONE_TEST_IN = 30
 SAMPLED_TABLES_MAX = 2  # of one test
+SAMPLED_ITEMS_MAX = 2000  # of one table
 OUTCOMES = "round trips"  # the name of a report's property
 _verified: set[str] = set()  # digests of contents: most tests' tables are like others
 
@@ -62,8 +64,8 @@ def ports_of(owner):
 class Watch:
     """The tables of one test."""
 
-    def __init__(self, tables_max):
-        self.tables_max = tables_max
+    def __init__(self, tables_max=math.inf, items_max=math.inf):
+        self.tables_max, self.items_max = tables_max, items_max
         self.begun = time.time()
         self.seen = set()
         self.outcomes = collections.Counter()
@@ -92,6 +94,8 @@ class Watch:
             return
         self.seen.add(table["TableId"])
         try:
+            if table["ItemCount"] > self.items_max:
+                raise round_trip.Unchecked("it is too large for a run without --long")
             self.outcomes[check_table(source_of(owner, port), table["TableName"])] += 1
         except round_trip.Unchecked as reason:
             self.outcomes[f"not checked: {reason}"] += 1
@@ -121,7 +125,7 @@ def pytest_runtest_protocol(item):
     whole = item.config.getoption("--long")
     joins = item.path.parent.name == "clients" and item.get_closest_marker("no_round_trip") is None
     if joins and (whole or is_sampled(f"{item.path.name}::{item.name}")):
-        item.stash[WATCH] = Watch(float("inf") if whole else SAMPLED_TABLES_MAX)
+        item.stash[WATCH] = Watch() if whole else Watch(SAMPLED_TABLES_MAX, SAMPLED_ITEMS_MAX)
         server.BEFORE_DELETE.append(item.stash[WATCH].before_delete)
     try:
         return (yield)

@@ -1,5 +1,6 @@
 """A pytest plugin that gives tests the marks of tests/tiers.toml, and selects a tier by them."""
 
+import functools
 import pathlib
 import sys
 
@@ -23,10 +24,13 @@ def pytest_configure(config):
             sys.modules[requirement.partition("==")[0].replace("-", "_")] = None
 
 
+_matches = functools.cache(pathlib.PurePath.match)  # Each worker compares every test with every entry.
+
+
 def selects(entry, path, name):
     """`name` is that of a test with its parameters, as in test_put[small]."""
     files, _, test = entry.partition("::")
-    return test in ("", name, name.partition("[")[0]) and path.match(files)
+    return test in ("", name, name.partition("[")[0]) and _matches(path, files)
 
 
 def tier_of(item):

@@ -75,7 +75,7 @@ PROGRAM""")
 
     # The first tier types the README's examples. With CI=true, a skipped test fails it.
     progress(clone.run(tests, cwd=CLONE, online=True, CI="true", **user).rpartition("== result")[2])
-    assert clone.run("ls /usr/bin/{chromium,clang-tidy*} /usr/sbin/debootstrap build/venv/bin/ruff 2>/dev/null", cwd=CLONE, check=False) == ""
+    assert clone.run("ls /usr/bin/{chromium*,clang-tidy*} /usr/sbin/debootstrap build/venv/bin/ruff 2>/dev/null", cwd=CLONE, check=False) == ""
 
 
 def test_pip_installs_a_clone(clone, user):

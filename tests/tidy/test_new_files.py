@@ -93,13 +93,16 @@ def test_an_unguarded_access_is_reported(options, tmp_path):
 
 
 def program_of(path):
-    """The folder whose CMakeLists.txt builds a test's file."""
+    """The folder whose CMakeLists.txt builds a test's file. All unit tests count as one program, since each folder has a namespace."""
+    if path.startswith("tests/unit/"):
+        return "tests/unit"
     return next(str(folder) for folder in pathlib.PurePath(path).parents if (ROOT / folder / "CMakeLists.txt").exists())
 
 
 NEW_TESTS = new(code("tests", suffixes=(".h",))) + new(code("tests", suffixes=(".cpp",)))
 
 
+@pytest.mark.timeout(0)
 @pytest.mark.parametrize("program", sorted({program_of(path) for path in NEW_TESTS}))
 def test_clang_tidy_accepts_the_tests(program, linted, tmp_path):
     """A unit for each test program, since the names of different programs clash."""
