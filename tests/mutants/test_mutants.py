@@ -49,7 +49,7 @@ def test_a_missing_or_stale_seed_is_replaced():
     assert find(mutant, Found(stale, 0, ""), runs=1000).seed == find(mutant, None, runs=1000).seed != stale
 
 
-def test_is_found(name):
+def test_is_found(name, long_run):
     mutant, recorded = MUTANTS[name], FOUND.get(name)
     if name in BLIND_SPOTS:
         program = "unit_raft" if mutant["simulation"] == "raft" else "unit"
@@ -58,4 +58,5 @@ def test_is_found(name):
     runs = (10 * recorded.seed if recorded else 0) + (200 if BINARIES[mutant["simulation"]] == "mutants_node" else 10_000)
     found = find(mutant, recorded, runs=runs)
     assert found is not None, f"{runs} runs did not find it"
-    assert hunt(mutant | {"name": ""}, first=found.seed, runs=1) is None, "the same run fails without the bug"
+    if long_run or "test" not in mutant:  # CI has already run a scripted test without the bug, among the C++ tests.
+        assert hunt(mutant | {"name": ""}, first=found.seed, runs=1) is None, "the same run fails without the bug"

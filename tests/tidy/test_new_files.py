@@ -9,6 +9,7 @@ import sys
 
 import pytest
 from harness.server import BINARY
+from lint_cache import record_of
 from source_tree import LAYERS, ROOT, code, files, header_options, older, text
 
 BUILD = BINARY.parent
@@ -49,9 +50,29 @@ def clang_tidy(paths, whole, *options):
         lines += [f"#define LLVMFuzzerTestOneInput fuzz_target_{number}", f'#include "{path}"', "#undef LLVMFuzzerTestOneInput"]
     whole.write_text("\n".join(lines) + "\n")
     checked = "|".join(re.escape(path) for path in paths)
-    run("clang-tidy-19", "--quiet", "--warnings-as-errors=*", f"--header-filter=({checked})$", f"--config-file={ROOT}/.clang-tidy",
-        *options, str(whole), "--", "-std=c++20", "-ferror-limit=0", "-Werror=thread-safety",
-        "-include", f"{ROOT}/schemas/kj_clang.h", f"-I{ROOT}", *compiler_options())
+    flags = ["-std=c++20", "-ferror-limit=0", "-Werror=thread-safety", "-include", f"{ROOT}/schemas/kj_clang.h", f"-I{ROOT}"]
+    flags += compiler_options()
+    command = ["clang-tidy-19", "--quiet", "--warnings-as-errors=*", f"--header-filter=({checked})$"]
+    command += [f"--config-file={ROOT}/.clang-tidy", *options, whole, "--", *flags]
+    record = record_of(command, whole, flags)
+    if not record.exists():
+        run(*command)
+        if record == record_of(command, whole, flags):  # A file may have been edited meanwhile.
+            record.touch()
+
+
+def test_a_changed_comment_in_a_header_is_linted_again(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    header = tmp_path / "shapes.h"
+    lacks_override = "struct Shape { virtual void draw(); }; struct Line : Shape { void draw(); };"
+    header.write_text(f"{lacks_override}  // NOLINT\n")
+    for unit in ("one.cpp", "another.cpp"):
+        clang_tidy([str(header)], tmp_path / unit)
+    assert len(list((tmp_path / "stator-lint").iterdir())) == 1
+    header.write_text(f"{lacks_override}\n")
+    for _ in range(2):  # A failure leaves no record.
+        with pytest.raises(AssertionError, match="modernize-use-override"):
+            clang_tidy([str(header)], tmp_path / "one.cpp")
 
 
 @pytest.mark.timeout(0)  # It needs minutes of CPU time, and tests/run gives it only what other tests leave
