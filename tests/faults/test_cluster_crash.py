@@ -29,7 +29,7 @@ def test_all_nodes_killed_at_once(own_cluster, long_run, fault_seed, progress, h
     then the processes keep that to themselves until they sync it (storage/files/env_unsynced.h)."""
     moments = random.Random(fault_seed)
     cluster = own_cluster(env={**os.environ, "STATOR_TEST_POWER_LOSS": "1" if how == "power lost" else "0"})
-    load = Load(cluster, progress).start()
+    load = Load(cluster, progress, seed=fault_seed).start()
     rounds = ROUNDS_LONG[how] if long_run else ROUNDS
     try:
         for number in range(1, rounds + 1):

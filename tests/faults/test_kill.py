@@ -22,7 +22,7 @@ def test_acknowledged_writes_survive_kills(own_server, tmp_path, long_run, fault
     moments = random.Random(fault_seed)
     kills = KILLS_LONG if long_run else KILLS
     server = own_server(data_dir=tmp_path / "data")
-    load = Load(server, progress, WRITERS).start()
+    load = Load(server, progress, WRITERS, fault_seed).start()
     try:
         for kill in range(1, kills + 1):
             load.wait_for_progress()

@@ -41,25 +41,22 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
     client.update_continuous_backups(
         TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True}
     )
-    writers = WritersInOrder(cluster, table, seed=1).start()
-    first = lambda: recovery_of(client, table)["EarliestRestorableDateTime"].timestamp()
-    wait_until(lambda: latest(client, table) > first(), "the items were read once")
-    begun = latest(client, table)
-    backups = []
-    for round_number in range(10 if long_run else 1):
-        backups.append(client.create_backup(TableName=table, BackupName="under-way")["BackupDetails"]["BackupArn"])
-        leader = cluster.leader_of(table)
-        cluster.kill(leader)
-        time.sleep(1)
-        if round_number % 2 == 0:
-            client = cluster.client(1 + leader % 3, attempts=8)
-            cluster.run("split", table, code=None)
-        cluster.restart(leader)
-    ended = time.time()
-    wait_until(lambda: latest(client, table) > ended, "the archive follows")
-    writers.stop()
-    cluster.wait_until_whole()
-    writers.check()
+    with WritersInOrder(cluster, table, seed=1).running() as writers:
+        first = lambda: recovery_of(client, table)["EarliestRestorableDateTime"].timestamp()
+        wait_until(lambda: latest(client, table) > first(), "the items were read once")
+        begun = latest(client, table)
+        backups = []
+        for round_number in range(10 if long_run else 1):
+            backups.append(client.create_backup(TableName=table, BackupName="under-way")["BackupDetails"]["BackupArn"])
+            leader = cluster.leader_of(table)
+            cluster.kill(leader)
+            time.sleep(1)
+            if round_number % 2 == 0:
+                client = cluster.client(1 + leader % 3, attempts=8)
+                cluster.run("split", table, code=None)
+            cluster.restart(leader)
+        ended = time.time()
+        wait_until(lambda: latest(client, table) > ended, "the archive follows")
     draw = random.Random(7)
     moments = [draw.randint(int(begun) + 1, int(ended)) for _ in range(50 if long_run else 3)]
     for number, moment in enumerate(moments):

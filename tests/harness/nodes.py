@@ -78,6 +78,7 @@ class Nodes(BaseCluster):
 
     def add(self):
         """Starts a spare node, which joins. Returns its number once it serves."""
+        assert self.spares, "no spare node is left: pass spares=N to own_nodes"
         self.places.append(self._with_ports(self.spares.pop(0)))
         self.restart(len(self.places))
         return len(self.places)

@@ -1,5 +1,6 @@
 """Writers of a table whose stream is followed while things go wrong."""
 
+import collections
 import functools
 import itertools
 import random
@@ -25,7 +26,7 @@ class Writers(Workload):
 
     def __init__(self, cluster, table, seed, pinned=()):
         super().__init__(cluster, table)
-        self._acknowledged = set()  # A write is identified by the version of the item that it created or removed.
+        self._acknowledged = []  # A write is identified by the version of the item that it created or removed.
         turns = itertools.count()
         clients = [balanced_client(cluster, turns) for _ in range(WRITERS)]
         for number, client in enumerate([*clients, *map(cluster.client, pinned)]):
@@ -37,14 +38,14 @@ class Writers(Workload):
         try:
             if choice < 0.2:
                 if old := client.delete_item(TableName=self.table, Key=key, ReturnValues="ALL_OLD").get("Attributes"):
-                    self._acknowledged.add(_identity("removed", old))
+                    self._acknowledged.append(_identity("removed", old))
             elif choice < 0.5:
                 client.put_item(TableName=self.table, Item=version)
-                self._acknowledged.add(_identity("created", version))
+                self._acknowledged.append(_identity("created", version))
             else:
                 expression, values = "ADD n :one SET turn = :turn", {":one": {"N": "1"}, ":turn": version["turn"]}
                 client.update_item(TableName=self.table, Key=key, UpdateExpression=expression, ExpressionAttributeValues=values)
-                self._acknowledged.add(_identity("created", version))
+                self._acknowledged.append(_identity("created", version))
             self.responses += 1
         except ClientError as error:
             if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
@@ -60,9 +61,9 @@ class Writers(Workload):
     def missing_writes(self, records):
         """The acknowledged writes without a record. Comparing the records with the table misses a write that both have lost."""
         changes = (record["dynamodb"] for record in records)
-        return self._acknowledged - {
+        return collections.Counter(self._acknowledged) - collections.Counter(
             _identity("created", one["NewImage"]) if "NewImage" in one else _identity("removed", one["OldImage"]) for one in changes
-        }
+        )
 
     def is_rebuilt_by(self, records):
         """The writers have stopped, so the table is scanned only once."""

@@ -6,8 +6,11 @@ import math
 import random
 import time
 
+from botocore.exceptions import BotoCoreError, ClientError
+
 from harness import tables
 from harness.balanced import balanced_client
+from harness.waiting import wait_until
 from harness.workload import Workload
 
 KEYS = 30  # of each writer; few, so that items are changed and deleted again and again
@@ -23,15 +26,22 @@ class WritersInOrder(Workload):
     def _write(self, client, number, draw, turn):
         key, value = f"w{number}-{draw.randrange(KEYS)}", None if draw.random() < 0.2 else turn
         begun = time.time()
-        while True:
+
+        def is_acknowledged():
             try:
                 if value is None:
                     client.delete_item(TableName=self.table, Key={"pk": {"S": key}})
                 else:
                     client.put_item(TableName=self.table, Item={"pk": {"S": key}, "turn": {"N": str(turn)}})
-                break
-            except Exception:  # noqa: BLE001 - nobody leads for a moment; the same change once more
-                time.sleep(0.05)
+            except ClientError as error:
+                if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
+                    raise
+                return False
+            except BotoCoreError:  # The node is down.
+                return False
+            return True
+
+        wait_until(is_acknowledged, f"a change of {key} is acknowledged")
         self.histories[number].append((begun, time.time(), key, value))
         self.responses += 1
 
