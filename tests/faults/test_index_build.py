@@ -29,7 +29,7 @@ def item(number, draw):
 class Writers(Workload):
     """Put, move and delete items at a steady rate, through each node in turn."""
 
-    pause_s = 0
+    pause_s, enough = 0, 100
 
     def __init__(self, cluster, table, items, rate, timeout):
         super().__init__(cluster, table)
