@@ -59,7 +59,8 @@ def test_a_tail_and_a_group_follow_through_faults(own_cluster, long_run, progres
         for _ in range(3):
             join()
         writers = Writers(cluster, table, seed=3)
-        writers.pause_s = 0.002 if long_run else 0.02
+        if not long_run:
+            writers.pause_s = 0.02
         writers.start()
         tail = CutTail(cluster, table, draw)
         for number in range(20 if long_run else 3):

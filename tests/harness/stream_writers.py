@@ -5,12 +5,10 @@ import functools
 import itertools
 import random
 
-from botocore.exceptions import BotoCoreError, ClientError
-
 from harness import tables
 from harness.balanced import balanced_client
 from harness.stream_reader import rebuilt
-from harness.workload import Workload
+from harness.workload import Workload, ignoring_outages
 
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 WRITERS = 3
@@ -35,7 +33,7 @@ class Writers(Workload):
     def _write(self, client, number, draw, turn):
         key, choice = {"pk": {"S": f"w{number}-{draw.randrange(KEYS)}"}}, draw.random()
         version = {**key, "turn": {"N": str(turn)}}
-        try:
+        with ignoring_outages():
             if choice < 0.2:
                 if old := client.delete_item(TableName=self.table, Key=key, ReturnValues="ALL_OLD").get("Attributes"):
                     self._acknowledged.append(_identity("removed", old))
@@ -47,11 +45,6 @@ class Writers(Workload):
                 client.update_item(TableName=self.table, Key=key, UpdateExpression=expression, ExpressionAttributeValues=values)
                 self._acknowledged.append(_identity("created", version))
             self.responses += 1
-        except ClientError as error:
-            if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
-                raise
-        except BotoCoreError:  # The node is down or unreachable.
-            pass
 
     def items(self):
         return {item["pk"]["S"]: item for item in tables.scan_all(self.cluster.client(), self.table, ConsistentRead=True)}

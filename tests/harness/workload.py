@@ -5,7 +5,21 @@ import itertools
 import threading
 import time
 
+from botocore.exceptions import BotoCoreError, ClientError
+
 from harness.waiting import wait_until
+
+
+@contextlib.contextmanager
+def ignoring_outages():
+    """Leaves the block if a node is unreachable or responds with a 5xx status. Other errors fail the test."""
+    try:
+        yield
+    except ClientError as error:
+        if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
+            raise
+    except BotoCoreError:
+        pass
 
 
 class Workload:

@@ -6,12 +6,10 @@ import math
 import random
 import time
 
-from botocore.exceptions import BotoCoreError, ClientError
-
 from harness import tables
 from harness.balanced import balanced_client
 from harness.waiting import wait_until
-from harness.workload import Workload
+from harness.workload import Workload, ignoring_outages
 
 KEYS = 30  # of each writer; few, so that items are changed and deleted again and again
 
@@ -28,18 +26,13 @@ class WritersInOrder(Workload):
         begun = time.time()
 
         def is_acknowledged():
-            try:
+            with ignoring_outages():
                 if value is None:
                     client.delete_item(TableName=self.table, Key={"pk": {"S": key}})
                 else:
                     client.put_item(TableName=self.table, Item={"pk": {"S": key}, "turn": {"N": str(turn)}})
-            except ClientError as error:
-                if error.response["ResponseMetadata"]["HTTPStatusCode"] < 500:
-                    raise
-                return False
-            except BotoCoreError:  # The node is down.
-                return False
-            return True
+                return True
+            return False
 
         wait_until(is_acknowledged, f"a change of {key} is acknowledged")
         self.histories[number].append((begun, time.time(), key, value))
