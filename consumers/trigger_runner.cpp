@@ -94,20 +94,23 @@ class TriggerRunner::Running {
   }
 
   void run() {
-    std::string said;
+    std::string last_warning;
+    const auto warn_once = [&](const std::string& text) {
+      if (std::exchange(last_warning, text) != text) warn(text);
+    };
     bool joined = false;
     while (!stop_.stop_requested()) {
       if (!allowed_) {
         member_.watch(unguarded_);
       } else if (const auto refusal = rights_.refusal()) {
         if (std::exchange(joined, false)) member_.leave();
-        if (*refusal != said) spdlog::warn("{} is paused: {}", title_, said = *refusal);
+        warn_once(" is paused: " + *refusal);
         member_.watch(unguarded_);
       } else if (!joined) {
         const auto begun = member_.begin();
         joined = begun.ok();
-        if (joined) said.clear();
-        if (!joined && begun.error() != said) warn(" waits: " + (said = begun.error()));
+        if (joined) last_warning.clear();
+        if (!joined) warn_once(" waits: " + begun.error());
         if (!joined) member_.watch(unguarded_);  // its table may be gone, with streams that it owes
       }
       if (joined) member_.work();

@@ -3,7 +3,6 @@
 import contextlib
 import functools
 import json
-import re
 
 from harness import decoys, tables
 from harness.access import Access, allow
@@ -59,6 +58,5 @@ def test_an_update_needs_the_rights_to_delete_and_create(own_server, tmp_path):
         assert b"ResourceNotFound" in call(neighbour, table="Own").body
         assert call(access.user("entitled", [allow(sorted(rights))])).status == 200
     access.run("user", "remove", "entitled")
-    # A trigger that is still starting logs that it waits, rather than that it is paused.
-    refusal = re.compile("trigger hook (is paused|waits): The rights of user entitled have ended")
-    wait_until(lambda: refusal.search(access.server.log_tail()), "the trigger runs as the user who updated it")
+    paused = "trigger hook is paused: The rights of user entitled have ended"
+    wait_until(lambda: paused in access.server.log_tail(), "the trigger runs as the user who updated it")
