@@ -36,7 +36,8 @@ def log_checksum(data):
 def logged_writes(region, key):
     """For each write of the key in the write-ahead logs: the file, where the record begins, and where the row's key begins."""
     found = []
-    for path in sorted(region.data_dir.glob("stores/0/items*/*.log")):
+    # Stripe 0 has none of these items. It has their expiry rows, where the last byte of the timestamp can look like a row's kind.
+    for path in sorted(region.data_dir.glob("stores/0/items-*/*.log")):
         log, at = path.read_bytes(), 0
         while at + LOG_HEADER.size <= len(log) and (size := LOG_HEADER.unpack_from(log, at)[1]):
             end = at + LOG_HEADER.size + size
