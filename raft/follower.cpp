@@ -50,6 +50,11 @@ void Follower::lose_leader(State& state) {
   restart_timer(state);
 }
 
+bool Follower::is_known_to_be_behind(const State& state) const {
+  const SnapshotMeta* meta = snapshot_.meta();
+  return meta != nullptr && meta->index > state.commit && !state.log.matches(meta->index, meta->term);
+}
+
 void Follower::restart_timer(State& state) {
   elapsed_ = 0;
   deadline_ = state.random.between(state.config.election_ticks_min, state.config.election_ticks_max);

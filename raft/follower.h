@@ -34,6 +34,9 @@ class Follower {
   void connection_lost(State& state, ReplicaId peer);
   // Silence, at one that cannot campaign: it has no leader to vouch for any more.
   void lose_leader(State& state);
+  // The snapshot that it is receiving proves that its log lacks a committed entry. It cannot win an election then (Raft §5.4.1),
+  // and a campaign would only lose the pieces that it has.
+  bool is_known_to_be_behind(const State& state) const;
   // A vote was given: its candidate gets the time to win.
   void restart_timer(State& state);
 

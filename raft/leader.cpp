@@ -12,8 +12,8 @@ namespace stator::raft {
 using model::Failure;
 using model::Result;
 
-constexpr uint32_t kResendsMax = 10;          // of a piece of a snapshot
-constexpr uint32_t kInstallResendsMax = 120;  // of the last one, which is answered once all is installed
+constexpr uint32_t kResendsMax = 10;          // of the first piece of a snapshot
+constexpr uint32_t kInstallResendsMax = 120;  // if it is also the last one, which is answered once all is installed
 
 Leader::Leader(State& state) {
   sync_peers(state);
@@ -188,17 +188,22 @@ void Leader::tick(State& state) {
   for (Peer& peer : peers_) {
     peer.progress.read_failed = false;
     if (heartbeat) send_heartbeat(state, peer);
-    SnapshotTransfer* transfer = peer.progress.snapshot();
-    if (transfer && ++transfer->silent_ticks >= state.config.snapshot_resend_ticks) {
-      transfer->silent_ticks = 0;
-      if (transfer->resends > (transfer->whole ? kInstallResendsMax : kResendsMax)) {
-        close_snapshot(state, peer, true);  // it takes none now, and keeps the log and others' snapshots waiting
-        continue;
-      }
-      transfer->resume_at_acknowledged();
-      request_piece(state, peer);
-    }
+    if (peer.progress.snapshot()) tick_snapshot(state, peer);
   }
+}
+
+void Leader::tick_snapshot(State& state, Peer& peer) {
+  SnapshotTransfer& transfer = *peer.progress.snapshot();
+  if (transfer.has_begun() && ++transfer.stalled_ticks >= state.config.snapshot_pause_ticks_max)
+    return close_snapshot(state, peer, true);
+  if (++transfer.silent_ticks < state.config.snapshot_resend_ticks) return;
+  if (transfer.has_begun() && !peer.progress.active) return;  // the pieces would only pile up in the link's queue
+  transfer.silent_ticks = 0;
+  // The peer takes no snapshot now, and keeps the snapshots of others waiting.
+  if (!transfer.has_begun() && transfer.resends > (transfer.whole ? kInstallResendsMax : kResendsMax))
+    return close_snapshot(state, peer, true);
+  transfer.resume_at_acknowledged();
+  request_piece(state, peer);
 }
 
 void Leader::check_quorum(State& state) {
@@ -210,9 +215,9 @@ void Leader::check_quorum(State& state) {
   const bool stalled = state.commit > persisted && std::exchange(persisted_checked_, persisted) == persisted;
   if (stalled && state.pace.sync_is_overdue()) resign(state);
   for (Peer& peer : peers_) {
-    // A dead peer must not keep a snapshot of the whole state open, nor a window of Appends in the link's
-    // queue.
-    if (!peer.progress.active && peer.progress.snapshot()) close_snapshot(state, peer, true);
+    // A dead peer must not keep a snapshot open of which it has nothing, nor a window of Appends in the link's queue.
+    const SnapshotTransfer* transfer = peer.progress.snapshot();
+    if (!peer.progress.active && transfer && !transfer->has_begun()) close_snapshot(state, peer, true);
     if (!peer.progress.active && peer.progress.replicate()) peer.progress.become_probe(true);
     peer.progress.active = false;
   }
@@ -291,6 +296,7 @@ void Leader::on(State& state, Peer& peer, const SnapshotAck& ack) {
   // Only what answers the oldest piece under way: an old answer must not start a second run of pieces, nor, where
   // the peer restarted, claim what it has lost.
   if (ack.offset != transfer->acknowledged) return;
+  if (ack.next_offset != ack.offset) transfer->stalled_ticks = 0;
   transfer->acknowledged = ack.next_offset;
   transfer->silent_ticks = 0;
   if (ack.next_offset <= ack.offset || ack.next_offset > transfer->next) {

@@ -87,6 +87,7 @@ class Leader {
 
   void advance_commit(State& state);
   void check_quorum(State& state);
+  void tick_snapshot(State& state, Peer& peer);
   void confirm_reads(State& state);
   bool is_confirmed_by(const State& state, const ReadVoucher& voucher) const;
   void hand_over_if_ready(State& state);

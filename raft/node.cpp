@@ -73,6 +73,7 @@ class Node::Core {
   void on_vote_request(const Message& message, const VoteRequest& request);
   void on_timeout_now(const Message& message);
   bool in_lease();
+  bool may_campaign() { return state_.electable() && !(follower() && follower()->is_known_to_be_behind(state_)); }
 
   State state_;
   std::variant<Follower, Candidate, Leader> role_;
@@ -130,7 +131,7 @@ void Node::Core::settle() {
 }
 
 void Node::Core::campaign() {
-  if (leader() || !state_.electable()) return;
+  if (leader() || !may_campaign()) return;
   // One that is under way goes on: begun anew it would never end where answers take longer than the owner waits.
   if (Candidate* running = candidate()) return running->ask(state_);
   start(Candidate::Kind::kPreVote);
@@ -145,7 +146,7 @@ void Node::Core::tick() {
   }
   const bool due = follower() ? follower()->tick(state_) : candidate()->tick(state_);
   if (!due) return;
-  if (state_.electable()) return start(Candidate::Kind::kPreVote);
+  if (may_campaign()) return start(Candidate::Kind::kPreVote);
   if (Follower* following = follower()) following->lose_leader(state_);
 }
 

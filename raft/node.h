@@ -62,6 +62,8 @@ struct Config {
   uint32_t rest_ticks = 0;
   // Without an answer from the receiver for so long, a snapshot resumes at its first unacknowledged piece.
   uint32_t snapshot_resend_ticks = 100;
+  // A snapshot of which the receiver has stored a part is given up after this long without progress.
+  uint32_t snapshot_pause_ticks_max = 60'000;
 
   // Sizes in bytes count Entry::data. Each limit admits one entry that exceeds it alone.
   size_t append_bytes_max = size_t{1} << 20;        // of one Append

@@ -54,6 +54,7 @@ struct SnapshotTransfer {
   uint64_t stream = 0;
   uint64_t acknowledged = 0;  // bytes from the start that the peer has
   uint32_t silent_ticks = 0;  // since the last acknowledgement or request
+  uint32_t stalled_ticks = 0;  // since `acknowledged` last changed
   uint64_t sent = UINT64_MAX;  // where the last piece begins that was sent
   bool whole = false;          // and it was the last of all: the peer has a lot to do before it answers
   uint32_t resends = 0;        // of that piece
@@ -63,6 +64,8 @@ struct SnapshotTransfer {
   // slow link.
   uint64_t window_bytes = 0;
 
+  // Until then nothing is lost by giving up, so only a transfer that has begun waits for a silent peer.
+  bool has_begun() const { return acknowledged != 0; }
   void resume_at_acknowledged() {
     next = acknowledged;
     requested = false;

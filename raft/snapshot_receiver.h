@@ -30,6 +30,8 @@ class SnapshotReceiver {
   const SnapshotMeta* complete() const {
     return transfer_ && transfer_->complete ? &transfer_->meta : nullptr;
   }
+  // Null unless a snapshot is being received.
+  const SnapshotMeta* meta() const { return transfer_ ? &transfer_->meta : nullptr; }
   bool receiving() const { return transfer_.has_value(); }
   bool receiving(uint64_t stream) const { return transfer_ && transfer_->stream == stream; }
   void forget() { transfer_.reset(); }

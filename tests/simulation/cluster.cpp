@@ -50,6 +50,7 @@ Cluster::Cluster(uint64_t seed)
   shape.heartbeat_ticks = random_.between(1, 4);
   shape.lost_leader_ticks_max = 4;
   shape.snapshot_resend_ticks = random_.between(5, 30);
+  if (shape.snapshot_resend_ticks % 2 == 0) shape.snapshot_pause_ticks_max = 8 * shape.snapshot_resend_ticks;
   shape.append_bytes_max = random_.between(1, 120);
   shape.inflight_messages_max = random_.between(1, 8);
   shape.inflight_bytes_max = random_.between(1, 400);
