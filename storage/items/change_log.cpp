@@ -282,6 +282,23 @@ Result<void> ChangeLog::remove(ChangesId id) {
   return {};
 }
 
+ChangeLog::Hold ChangeLog::hold(ChangesId id) const {
+  const os::MutexLock writing(write_mutex_);
+  std::erase_if(holds_, [](const auto& one) { return one.second.expired(); });
+  auto hold = std::make_shared<std::atomic<raft::Index>>(std::max<raft::Index>(begin(id), 1));
+  holds_.emplace(id, hold);
+  return hold;
+}
+
+size_t ChangeLog::count_unheld_files(ChangesId id, const Log& log) const {
+  raft::Index held = UINT64_MAX;
+  for (auto [one, end] = holds_.equal_range(id); one != end; ++one) {
+    if (const Hold hold = one->second.lock()) held = std::min(held, hold->load());
+  }
+  const auto first_held = std::ranges::find_if(log.files, [held](const File& file) { return file.through >= held; });
+  return static_cast<size_t>(first_held - log.files.begin());
+}
+
 ChangeLog::Drop::Drop(ChangesId log_id, const Log& log, size_t count)
     : id(log_id),
       files(log.files.begin(), log.files.begin() + static_cast<std::ptrdiff_t>(count)),
@@ -295,11 +312,12 @@ Result<void> ChangeLog::drop_files(const std::vector<Drop>& drops) {
   // On a full disk that write would fail before the trim has made room. Then a later sync records it.
   const bool full = states_ != nullptr && !drops.empty() && files_.free_bytes(path_) < kRoomToRecordBytes;
   for (const Drop& drop : drops) {
-    // The log may have been removed or trimmed since the files were chosen.
+    // The log may have been removed, trimmed or held since the files were chosen.
     const auto found = writer_logs().find(drop.id);
     if (found == writer_logs().end()) continue;
     Log& log = found->second;
     if (log.files.size() <= drop.files.size() || log.files.front().first != drop.files.front().first) continue;
+    if (count_unheld_files(drop.id, log) < drop.files.size()) continue;
     ChangesExtent extent = extent_of(log, drop.files.size());
     extent.complete_from = drop.complete_from;
     STATOR_ASSERT(extent.complete_from.index <= extent.begin, "the last deleted record is in a deleted file");
@@ -357,6 +375,7 @@ Result<std::vector<ChangeLog::Drop>> ChangeLog::find_old_files(const std::functi
     }
     size_t count = 0;
     while (count + 1 < log.files.size() && is_older(id, log, count, horizon)) ++count;
+    count = std::min(count, count_unheld_files(id, log));
     if (count > 0) drops.emplace_back(id, log, count);
   }
   return drops;
@@ -396,8 +415,10 @@ Result<void> ChangeLog::keep_within_bounds() {
   for (auto next = by_age.begin(); next != by_age.end() && bytes > options_.bytes_max; ++next)
     bytes -= writer_logs().at(next->second).files[counts[next->second]++].bytes;
   std::vector<Drop> drops;
-  for (const auto& [id, count] : counts) {
+  for (const auto& [id, wanted] : counts) {
     Log& log = writer_logs().at(id);
+    const size_t count = std::min(wanted, count_unheld_files(id, log));
+    if (count == 0) continue;
     if (count == log.files.size()) {
       if (auto begun = begin_empty_file(id, log); !begun) return begun;
     }

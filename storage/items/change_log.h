@@ -93,6 +93,11 @@ class ChangeLog final : public LogKeeper {
     return trim([=](ChangesId) { return Horizon{gone, old}; });
   }
 
+  // While the result lives, no entry at or above its value is trimmed. That value is the log's first index, and its owner raises
+  // it as it reads on.
+  using Hold = std::shared_ptr<std::atomic<raft::Index>>;
+  Hold hold(ChangesId id) const;
+
   // --- reading ---
 
   // Of the newest entry; 0: there was none.
@@ -209,6 +214,7 @@ class ChangeLog final : public LogKeeper {
   };
   Result<std::vector<Drop>> find_old_files(const std::function<Horizon(ChangesId)>& horizon_of);
   void find_last_record(Drop& drop) const;
+  size_t count_unheld_files(ChangesId id, const Log& log) const REQUIRES(write_mutex_);  // from the oldest on
   Result<void> drop_files(const std::vector<Drop>& drops) REQUIRES(write_mutex_);
   Result<void> keep_within_bounds() REQUIRES(write_mutex_);
   bool is_older(ChangesId id, const Log& log, size_t file, model::Stamp horizon) const;
@@ -226,11 +232,12 @@ class ChangeLog final : public LogKeeper {
   StorageObserver& observer_;
   ItemStore* const states_;
   WriteLatch latch_{"changes", observer_};
-  os::Mutex write_mutex_;                                     // one writer at a time; before mutex_
+  mutable os::Mutex write_mutex_;                             // one writer at a time; before mutex_
   bool new_files_ GUARDED_BY(write_mutex_) = false;           // their names are not durable yet
   mutable os::Mutex mutex_;                                   // for what readers see; only who has write_mutex_ changes it
   mutable std::map<ChangesId, Log> logs_ GUARDED_BY(mutex_);  // except for the writer's fields
   std::map<ChangesId, Watch> watches_ GUARDED_BY(mutex_);
+  mutable std::multimap<ChangesId, Hold::weak_type> holds_ GUARDED_BY(write_mutex_);
   std::atomic<uint64_t> total_bytes_{0}, oldest_micros_{0};
 };
 

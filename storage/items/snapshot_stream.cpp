@@ -23,6 +23,7 @@ constexpr uint8_t kPieceFormat = 1;
 constexpr uint8_t kFirst = 1;
 constexpr uint8_t kLast = 2;
 constexpr size_t kChecksumAt = 24;
+constexpr uint64_t kPiecesPerIterator = 32;
 
 // The first kind from `at` on of which a snapshot has the rows of items/; the end: there is none.
 size_t next_shipped(size_t at, bool request_blocks) {
@@ -142,20 +143,43 @@ void SnapshotReader::add_request_blocks() { request_blocks_ = true; }
 
 Result<SnapshotPiece> SnapshotReader::read(uint64_t offset) {
   if (const auto known = recent_.find(offset); known != recent_.end()) return known->second;
-  if (offset == 0) rewind();
+  if (offset == 0 && snapshot_) rewind();
   if (offset != offset_) {
     return Failure(Error{ErrorCode::kNotFound,
                          "No piece of the snapshot of partition " + std::to_string(state_.partition.value) +
                              " begins at " + std::to_string(offset),
                          {}});
   }
-  return make_piece();
+  auto piece = make_piece();
+  const uint64_t stretch = kPiecesPerIterator * piece_bytes_;
+  if (offset / stretch != offset_ / stretch) release_files();
+  return piece;
+}
+
+void SnapshotReader::release_files() {
+  // An iterator that has met damage stays, so that find_row() reports it.
+  if (iterator_ && iterator_->valid() && iterator_->status()) {
+    resume_at_ = std::string(iterator_->key());
+    iterator_.reset();
+  }
+  if (next_change_ != 0) snapshot_ = {};
+}
+
+void SnapshotReader::open_iterator(std::optional<std::string> from) {
+  const RowKind kind = model::kRowKinds[next_kind_ - 1].kind;
+  ScanOptions options;
+  options.fill_cache = false;
+  model::KeyRange range = model::begins_with_item(kind) ? state_.applied.range : model::KeyRange{};
+  if (from) range.from = std::move(*from);
+  iterator_ = items_.scan(state_.space, kind, range, options, &snapshot_);
 }
 
 void SnapshotReader::rewind() {
   offset_ = rows_ = 0;
   next_extra_ = next_kind_ = 0;
   iterator_.reset();
+  resume_at_.reset();
+  hold_.reset();
   change_.reset();
   entries_.clear();
   next_entry_ = 0;
@@ -165,6 +189,7 @@ void SnapshotReader::rewind() {
 
 Result<bool> SnapshotReader::find_row() {
   if (next_extra_ < extra_.size()) return true;
+  if (resume_at_) open_iterator(std::exchange(resume_at_, std::nullopt));
   while (true) {
     // The other half of a split may have rows between those of this one.
     while (iterator_ && iterator_->valid()) {
@@ -177,16 +202,12 @@ Result<bool> SnapshotReader::find_row() {
     iterator_.reset();
     const size_t next = next_shipped(next_kind_, request_blocks_);
     if (next == std::size(model::kRowKinds)) return find_change();
-    const RowKind kind = model::kRowKinds[next].kind;
     next_kind_ = next + 1;
-    ScanOptions options;
-    options.fill_cache = false;
-    const model::KeyRange range = model::begins_with_item(kind) ? state_.applied.range : model::KeyRange{};
-    iterator_ = items_.scan(state_.space, kind, range, options, &snapshot_);
+    open_iterator(std::nullopt);
   }
 }
 
-// Fails if entries are trimmed before they are sent: the receiver's readers would not notice the gap.
+// Entries are held until they have been read: the receiver's readers would not notice a gap.
 Result<bool> SnapshotReader::find_change() {
   if (change_) return true;
   const ChangesId id = changes_of(state_);
@@ -197,15 +218,15 @@ Result<bool> SnapshotReader::find_change() {
     return key;
   };
   if (next_change_ == 0) {
-    next_change_ = std::max<raft::Index>(changes_->begin(id), 1);
+    hold_ = changes_->hold(id);
+    next_change_ = *hold_;
     change_ = RowChange{RowKind::kStream, key_of(next_change_), std::string()};
     return true;
   }
   if (next_entry_ == entries_.size()) {
+    *hold_ = next_change_;
     auto read = changes_->read(id, next_change_, piece_bytes_);
     if (!read) return Failure(std::move(read.error()));
-    if (changes_->begin(id) > next_change_ && next_change_ <= state_.applied.index)
-      return Failure(Error{ErrorCode::kCompacted, "The change log was trimmed while a snapshot was sent", {}});
     entries_ = std::move(*read);
     next_entry_ = 0;
     if (entries_.empty()) return false;

@@ -44,7 +44,7 @@ struct SnapshotPiece {
 };
 
 // The sender's side. Any thread, one at a time; must not outlive its store. Keeps old versions of rows on
-// disk while it lives.
+// disk until it has read the rows, and then the part of the change log that it has yet to read.
 class SnapshotReader {
  public:
   // The partition as of now. kNotFound where nothing of it was applied yet.
@@ -60,20 +60,24 @@ class SnapshotReader {
   // Blocks of answered requests go too: the receiver knows such rows. Before the first read().
   void add_request_blocks();
   // The piece that begins at `offset`: where the newest one ended, one within a window before that one, or 0 for all
-  // of it again. kNotFound for any other.
+  // of it again. kNotFound for any other, and for 0 once the rows have been released.
   Result<SnapshotPiece> read(uint64_t offset);
+  // Lets LevelDB delete the files that compactions have replaced, and releases the rows if all have been read. read() does this
+  // now and then by itself.
+  void release_files();
 
  private:
   SnapshotReader(const ItemStore& items, Snapshot snapshot, PartitionState state, size_t piece_bytes,
                  const ChangeLog* changes);
   void rewind();
+  void open_iterator(std::optional<std::string> from);  // of the kind before next_kind_
   Result<bool> find_row();  // false: there is no more
   Result<bool> find_change();
   void next_row();
   Result<SnapshotPiece> make_piece();
 
   const ItemStore& items_;
-  const Snapshot snapshot_;
+  Snapshot snapshot_;  // empty once the rows have been released
   const PartitionState state_;
   const size_t piece_bytes_;
   const ChangeLog* const changes_;
@@ -86,10 +90,12 @@ class SnapshotReader {
   size_t next_extra_ = 0;
   size_t next_kind_ = 0;
   std::optional<RowIterator> iterator_;  // of the kind before next_kind_
+  std::optional<std::string> resume_at_;  // the key at which release_files() closed it
   std::optional<RowChange> change_;      // behind all kinds: the next row of the change log
   std::vector<ChangeLog::EntryBytes> entries_;  // read, from ...
   size_t next_entry_ = 0;                       // ... this one on not sent yet
   raft::Index next_change_ = 0;                 // what is read then
+  ChangeLog::Hold hold_;
   std::map<uint64_t, SnapshotPiece> recent_;    // by offset: the pieces that may have to be sent again
 };
 
