@@ -231,6 +231,7 @@ void ReplicaDriver::handle(Campaign&, uint64_t now) { replica_->campaign(now); }
 void ReplicaDriver::handle(Tick& tick, uint64_t now) {
   if (failed_) return;  // its heartbeats would keep the others from electing a leader that works
   for (uint32_t i = 0; i < tick.count; ++i) replica_->tick(now);
+  snapshots_.tick(tick.count);
   contact_.ticked = true;
   if (!timer_.take_due_update()) return;
   for (auto& [token, client] : clients_) {

@@ -9,8 +9,11 @@
 
 #include "actors/runtime/clock.h"
 #include "model/assert.h"
+#include "model/size_text.h"
 
 namespace stator::actors {
+
+constexpr uint32_t kSnapshotStallTicks = 500;
 
 ReplicaSnapshots::ReplicaSnapshots(storage::Store& store, storage::Applier& applier, SnapshotService* service,
                                    storage::ReplicaAddress address, std::shared_ptr<ReplicaMailbox> mailbox,
@@ -24,7 +27,7 @@ ReplicaSnapshots::ReplicaSnapshots(storage::Store& store, storage::Applier& appl
       hooks_(std::move(hooks)) {}
 
 ReplicaSnapshots::~ReplicaSnapshots() {
-  if (sending_) service_->end();
+  for (const auto& [stream, outgoing] : sending_) outgoing.aside ? service_->end_aside() : service_->end();
 }
 
 // The mailbox drops it where the actor, and this with it, is gone.
@@ -39,9 +42,9 @@ std::function<void()> ReplicaSnapshots::back(Function function) const {
 
 void ReplicaSnapshots::request(const raft::SnapshotRequest& request) {
   if (!service_) return give_up(request, "this node sends no snapshots");
-  if (is_current(request)) {
-    sending_->request.offset = request.offset;
-    return read_piece();
+  if (Outgoing* outgoing = find(request.stream)) {
+    if (std::exchange(outgoing->request.offset, request.offset) != request.offset) outgoing->stalled_ticks = 0;
+    return read_piece(*outgoing);
   }
   const auto known = std::find_if(waiting_.begin(), waiting_.end(),
                                   [&](const raft::SnapshotRequest& other) { return other.to == request.to; });
@@ -54,19 +57,32 @@ void ReplicaSnapshots::request(const raft::SnapshotRequest& request) {
 }
 
 void ReplicaSnapshots::close(const raft::SnapshotClose& close) {
-  const auto same = [&](const raft::SnapshotRequest& request) {
-    return request.to == close.to && request.stream == close.stream;
-  };
-  std::erase_if(waiting_, same);
-  if (sending_ && same(sending_->request)) end_sending();
+  std::erase_if(waiting_, [&](const raft::SnapshotRequest& request) { return request.stream == close.stream; });
+  if (const Outgoing* outgoing = find(close.stream); outgoing && outgoing->request.offset != 0 && !outgoing->sent_last) {
+    spdlog::warn("partition {}: gave up the snapshot for replica {} after {}: the replica was silent or too slow for the "
+                 "partition's writes, or the group has changed",
+                 address_.partition.value, close.to.value, model::size_with_unit(outgoing->request.offset));
+  }
+  end_sending(close.stream);
 }
 
-bool ReplicaSnapshots::is_current(const raft::SnapshotRequest& request) const {
-  return sending_ && sending_->request.to == request.to && sending_->request.stream == request.stream;
+ReplicaSnapshots::Outgoing* ReplicaSnapshots::find(uint64_t stream) {
+  const auto found = sending_.find(stream);
+  return found == sending_.end() ? nullptr : &found->second;
+}
+
+std::vector<uint64_t> ReplicaSnapshots::streams() const {
+  std::vector<uint64_t> streams;
+  for (const auto& [stream, outgoing] : sending_) streams.push_back(stream);
+  return streams;
+}
+
+bool ReplicaSnapshots::is_opening_again() const {
+  return std::ranges::any_of(sending_, [](const auto& one) { return one.second.opens_again; });
 }
 
 void ReplicaSnapshots::begin_next() {
-  if (sending_ || waiting_.empty() || queued_) return;
+  if (waiting_.empty() || queued_ || std::ranges::any_of(sending_, [](const auto& one) { return !one.second.aside; })) return;
   const auto again = back([this] {
     queued_ = false;
     begin_next();
@@ -75,15 +91,18 @@ void ReplicaSnapshots::begin_next() {
     queued_ = true;
     return;
   }
-  sending_ = Outgoing{waiting_.front(), nullptr, false, false};
+  Outgoing& outgoing = sending_[waiting_.front().stream];
+  outgoing.request = waiting_.front();
+  outgoing.request.offset = 0;
   waiting_.pop_front();
-  sending_->request.offset = 0;
-  spdlog::info("partition {}: sending a snapshot to replica {}", address_.partition.value, sending_->request.to.value);
-  open(sending_->request);
+  spdlog::info("partition {}: sending a snapshot to replica {}", address_.partition.value, outgoing.request.to.value);
+  open(outgoing);
 }
 
-void ReplicaSnapshots::open(raft::SnapshotRequest request) {
-  sending_->reader = nullptr;
+void ReplicaSnapshots::open(Outgoing& outgoing) {
+  const raft::SnapshotRequest request = outgoing.request;
+  outgoing.reader = nullptr;
+  replica_.snapshot_opens(request.to, request.stream);
   const bool accepted =
       service_->try_submit([this, mailbox = mailbox_, &store = store_, address = address_, request] {
         auto reader = std::make_shared<storage::Result<std::unique_ptr<storage::SnapshotReader>>>(
@@ -95,40 +114,48 @@ void ReplicaSnapshots::open(raft::SnapshotRequest request) {
 
 void ReplicaSnapshots::opened(const raft::SnapshotRequest& request,
                               storage::Result<std::unique_ptr<storage::SnapshotReader>> reader) {
-  if (!is_current(request)) return;
+  Outgoing* outgoing = find(request.stream);
+  if (outgoing == nullptr) return;
   if (!reader.ok()) return give_up(request, reader.error().text());
-  sending_->reader = std::move(*reader);
-  applied();
+  outgoing->reader = std::move(*reader);
+  start_if_applied(*outgoing);
+}
+
+void ReplicaSnapshots::applied() {
+  const auto starting = std::ranges::find_if(sending_, [](const auto& one) { return !one.second.ready; });
+  if (starting != sending_.end() && starting->second.reader) start_if_applied(starting->second);
 }
 
 // The rows may be in items/ before the replica hears of it.
-void ReplicaSnapshots::applied() {
-  if (!sending_ || !sending_->reader || sending_->ready) return;
-  const raft::Index index = sending_->reader->state().applied.index;
+void ReplicaSnapshots::start_if_applied(Outgoing& outgoing) {
+  const raft::Index index = outgoing.reader->state().applied.index;
   if (replica_.applied_index() < index) return;
   // Requests may have left the memory since then, for rows that this moment does not have.
-  opens_again_ = replica_.last_request_block() > index;
-  if (opens_again_) return open(sending_->request);
+  outgoing.opens_again = replica_.last_request_block() > index;
+  if (outgoing.opens_again) return open(outgoing);
   std::vector<storage::RowChange> rows;
   for (cluster::StoredRow& row : replica_.request_rows(index))
     rows.push_back({row.kind, std::move(row.key), std::move(row.value)});
-  sending_->reader->add_rows(std::move(rows));
-  if (replica_.ships_history()) sending_->reader->add_request_blocks();
-  sending_->ready = true;
-  read_piece();
+  outgoing.reader->add_rows(std::move(rows));
+  if (replica_.ships_history()) outgoing.reader->add_request_blocks();
+  outgoing.ready = true;
+  read_piece(outgoing);
 }
 
-void ReplicaSnapshots::read_piece() {
-  if (!sending_->ready || sending_->reading) return;
+void ReplicaSnapshots::read_piece(Outgoing& outgoing) {
+  if (!outgoing.ready || outgoing.reading) return;
+  const raft::SnapshotRequest request = outgoing.request;
+  // The pacer keeps only one callback.
   const auto resume = [this] {
-    if (sending_ && sending_->awaits_budget) read_piece();
+    for (const uint64_t stream : streams()) {
+      if (Outgoing* waiting = find(stream); waiting && waiting->awaits_budget) read_piece(*waiting);
+    }
   };
-  sending_->awaits_budget = !pacer_.try_start(back(resume));
-  if (sending_->awaits_budget) return;
-  sending_->reading = true;
-  const raft::SnapshotRequest request = sending_->request;
+  outgoing.awaits_budget = !replica_.snapshots().is_urgent(request.to) && !pacer_.try_start(back(resume));
+  if (outgoing.awaits_budget) return;
+  outgoing.reading = true;
   const bool accepted = service_->try_submit(
-      [this, mailbox = mailbox_, reader = sending_->reader, request] {
+      [this, mailbox = mailbox_, reader = outgoing.reader, request] {
         auto piece = std::make_shared<storage::Result<storage::SnapshotPiece>>(reader->read(request.offset));
         mailbox->push(Run{[this, request, piece] { send_piece(request, std::move(*piece)); }});
       });
@@ -137,29 +164,50 @@ void ReplicaSnapshots::read_piece() {
 
 void ReplicaSnapshots::send_piece(const raft::SnapshotRequest& request,
                                   storage::Result<storage::SnapshotPiece> piece) {
-  if (!is_current(request)) return;
-  sending_->reading = false;
+  Outgoing* outgoing = find(request.stream);
+  if (outgoing == nullptr) return;
+  outgoing->reading = false;
   if (!piece.ok()) return give_up(request, piece.error().text());
-  pacer_.spend(os::units_to_read(0, piece->bytes->size()));
-  if (sending_->request.offset != request.offset) return read_piece();  // another one is wanted by now
-  const storage::PartitionState& state = sending_->reader->state();
+  // An urgent transfer runs up no debt, which later ones would have to wait off.
+  if (!replica_.snapshots().is_urgent(request.to)) pacer_.spend(os::units_to_read(0, piece->bytes->size()));
+  if (outgoing->request.offset != request.offset) return read_piece(*outgoing);  // another one is wanted by now
+  outgoing->sent_last = outgoing->sent_last || piece->last;
+  const storage::PartitionState& state = outgoing->reader->state();
   const raft::SnapshotMeta meta{state.applied.index, state.applied.term, state.applied.membership};
   const bool wanted = replica_.snapshot_chunk(request.to, request.stream, meta, request.offset, piece->last,
                                               std::move(piece->bytes), wall_clock_micros());
-  if (!wanted && is_current(request)) end_sending();
+  if (!wanted) end_sending(request.stream);
 }
 
-void ReplicaSnapshots::end_sending() {
-  sending_.reset();
-  service_->end();
+// A transfer of which nothing is acknowledged is soon closed by Raft.
+void ReplicaSnapshots::tick(uint32_t count) {
+  if (sending_.empty()) return;
+  for (auto& [stream, outgoing] : sending_) {
+    if (outgoing.request.offset == 0 || outgoing.reading || outgoing.awaits_budget) continue;
+    const uint32_t before = std::exchange(outgoing.stalled_ticks, outgoing.stalled_ticks + count);
+    if (outgoing.stalled_ticks < kSnapshotStallTicks) continue;
+    if (before < kSnapshotStallTicks) {
+      spdlog::info("partition {}: the snapshot for replica {} is waiting for it after {}", address_.partition.value,
+                   outgoing.request.to.value, model::size_with_unit(outgoing.request.offset));
+      (void)service_->try_submit([reader = outgoing.reader] { reader->release_files(); });
+    }
+    outgoing.aside = outgoing.aside || service_->try_step_aside();
+  }
   begin_next();
 }
 
-void ReplicaSnapshots::give_up(const raft::SnapshotRequest& request, const std::string& why) {
+void ReplicaSnapshots::end_sending(uint64_t stream) {
+  const auto ended = sending_.extract(stream);
+  if (!ended) return;
+  ended.mapped().aside ? service_->end_aside() : service_->end();
+  begin_next();
+}
+
+void ReplicaSnapshots::give_up(raft::SnapshotRequest request, const std::string& why) {
   spdlog::warn("partition {}: no snapshot for replica {}: {}", address_.partition.value, request.to.value,
                why);
   replica_.snapshot_failed(request.to, request.stream, wall_clock_micros());
-  if (is_current(request)) end_sending();
+  end_sending(request.stream);
 }
 
 // --- receiving

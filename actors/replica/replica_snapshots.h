@@ -10,6 +10,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -54,9 +55,11 @@ class ReplicaSnapshots {
 
   // Entries were applied: a snapshot that was opened ahead of that may go on.
   void applied();
+  // Lets transfers whose receivers have stalled make way for others.
+  void tick(uint32_t count);
   bool installing() const { return installing_; }
   // A block of requests was written while the snapshot to be sent was opened.
-  bool is_opening_again() const { return sending_ && opens_again_; }
+  bool is_opening_again() const;
 
  private:
   struct Outgoing {
@@ -65,6 +68,10 @@ class ReplicaSnapshots {
     bool ready = false;                               // the replica has applied what the reader sees
     bool reading = false;
     bool awaits_budget = false;
+    bool opens_again = false;
+    bool sent_last = false;
+    bool aside = false;          // it has given up the right to send (SnapshotService::try_step_aside)
+    uint32_t stalled_ticks = 0;  // since another piece than before was requested
   };
   // Alive as long as a piece of it is being written.
   struct Incoming {
@@ -79,15 +86,17 @@ class ReplicaSnapshots {
   // Runs on the actor's thread, with what the snapshots' thread found.
   template <class Function>
   std::function<void()> back(Function function) const;
-  bool is_current(const raft::SnapshotRequest& request) const;
+  Outgoing* find(uint64_t stream);
+  std::vector<uint64_t> streams() const;  // for loops in which transfers may end
   void begin_next();
-  void open(raft::SnapshotRequest request);
+  void open(Outgoing& outgoing);
   void opened(const raft::SnapshotRequest& request,
               storage::Result<std::unique_ptr<storage::SnapshotReader>> reader);
-  void read_piece();
+  void start_if_applied(Outgoing& outgoing);
+  void read_piece(Outgoing& outgoing);
   void send_piece(const raft::SnapshotRequest& request, storage::Result<storage::SnapshotPiece> piece);
-  void end_sending();
-  void give_up(const raft::SnapshotRequest& request, const std::string& why);
+  void end_sending(uint64_t stream);
+  void give_up(raft::SnapshotRequest request, const std::string& why);
 
   static storage::Result<Written> write_piece(const SnapshotService& service, storage::Store& store,
                                               Incoming& incoming, storage::PartitionId partition,
@@ -108,12 +117,11 @@ class ReplicaSnapshots {
 
   std::deque<raft::SnapshotRequest> waiting_;  // for their turn, one a peer
   bool queued_ = false;                        // the service will say when to try again
-  std::optional<Outgoing> sending_;            // holds the right to send
+  std::map<uint64_t, Outgoing> sending_;       // by stream; all but one at most have stepped aside
   std::shared_ptr<Incoming> incoming_;
   uint64_t incoming_number_ = 0;  // counts what was begun and given up
   std::string refusal_;           // of the last piece, as it was logged
   bool installing_ = false;
-  bool opens_again_ = false;
 };
 
 }  // namespace stator::actors

@@ -48,6 +48,22 @@ class SnapshotService {
     for (const auto& again : waiting) again();
   }
 
+  // A transfer whose receiver has stalled gives up the right to send, and goes on without it if the receiver comes back. Each of
+  // them holds a window of pieces, so this fails if there are too many. Otherwise call end_aside() instead of end().
+  [[nodiscard]] bool try_step_aside() {
+    {
+      std::lock_guard lock(mutex_);
+      if (aside_ == kAsideMax) return false;
+      ++aside_;
+    }
+    end();
+    return true;
+  }
+  void end_aside() {
+    std::lock_guard lock(mutex_);
+    --aside_;
+  }
+
   // On the snapshots' thread: whether what comes may be written. A copy stops before clients' writes would be refused.
   bool has_room() const { return !disk_ || disk_->room_for_jobs() != 0; }
 
@@ -58,6 +74,7 @@ class SnapshotService {
 
  private:
   static constexpr size_t kJobsMax = 10'000;  // a piece a replica, coming or going
+  static constexpr size_t kAsideMax = 4;
 
   DiskGuard* const disk_;
   os::BackgroundBudget* const budget_;
@@ -65,6 +82,7 @@ class SnapshotService {
   const std::shared_ptr<const void> receivers_ = std::make_shared<char>();
   std::mutex mutex_;
   bool sending_ = false;                        // by mutex_
+  size_t aside_ = 0;                            // by mutex_
   std::vector<std::function<void()>> waiting_;  // by mutex_: at most one a replica and turn
   storage::ReaderPool thread_{1, kJobsMax};
 };

@@ -86,6 +86,8 @@ class Replica {
   // Leader, for a snapshot of items/ as of `up_to`: the remembered requests that go with it, as rows; their kinds are never
   // shipped from items/ itself. REQUIRES: up_to is applied, and everything after it is so since this call's turn.
   std::vector<StoredRow> request_rows(raft::Index up_to) const;
+  // Leader: a requested snapshot has waited for its turn, and is opened now. The log is kept for it from here on.
+  void snapshot_opens(model::ReplicaId to, uint64_t stream) { snapshots_.record_sent(to, stream, applied_index(), 0); }
   // Leader: answers a SnapshotRequest. REQUIRES: meta.index <= applied_index(). False: the stream is over, close it.
   bool snapshot_chunk(model::ReplicaId to, uint64_t stream, const raft::SnapshotMeta& meta, uint64_t offset,
                       bool done, std::shared_ptr<const std::string> data, uint64_t now_micros);
@@ -139,6 +141,7 @@ class Replica {
   const AppliedState& applied_state() const { return applied_; }  // as far as it is handed to the applier
   raft::Index applied_index() const { return node_.applied_index(); }
   const raft::Node& node() const { return node_; }
+  const SnapshotTransfers& snapshots() const { return snapshots_; }
   StateMachine& machine() { return *machine_; }
   const StateMachine& machine() const { return *machine_; }
   uint64_t marks() const { return marks_; }  // rows of kind kDirty, applied since this replica was opened

@@ -30,6 +30,8 @@ struct ReplicaConfig {
   raft::Index log_cut_entries_min = 1024;
   // A stored log above this is cut beyond the members that lack half of it: they get a snapshot.
   uint64_t log_bytes_max = 256 * 1024 * 1024;
+  // The receiver of a snapshot may lack this much of the log, and more as the snapshot advances (snapshot_transfers.h).
+  uint64_t snapshot_log_bytes = 256 * 1024 * 1024;
 };
 
 // Why a replica stopped for good: it must be closed, and its node says so. It takes no inputs but completions

@@ -55,6 +55,7 @@ void Replica::applied(raft::Index index, uint64_t now_micros) {
 }
 
 void Replica::log_loaded(uint64_t id, std::vector<raft::Entry> entries) {
+  if (serving_) snapshots_.record_replayed(entries);
   if (!failure_) node_.log_loaded(id, std::move(entries));
 }
 
@@ -125,7 +126,7 @@ void Replica::drain() {
       out_.soft_state = soft;
     }
     if (ready.snapshot) take_over(snapshots_.begin_install(*ready.snapshot, ready.persist_id));
-    snapshots_.take_work(ready, node_.applied_index(), out_);
+    snapshots_.take_work(ready, out_);
     if (!ready.entries.empty()) {
       overwritten(ready.entries);
       observe(ready.entries.back());

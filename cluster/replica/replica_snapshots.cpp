@@ -3,7 +3,7 @@
 // A stored log is cut up to what a synced items/ covers and a restart needs no more of it. Beyond that it is
 // kept for other members: where they have it (a leader knows, followers hear it with heartbeats), or until
 // the log's bytes reach their bound; then a member that lacks half of the log is not waited for any more.
-// What a snapshot on its way will need afterwards is kept in any case.
+// The receiver of a snapshot has a larger allowance (snapshot_transfers.h).
 #include <algorithm>
 
 #include "cluster/replica/replica.h"
@@ -29,6 +29,8 @@ void Replica::items_synced(raft::Index index, uint64_t now_micros, uint64_t log_
   now_micros_ = now_micros;
   memory_.forget_before(now_micros);
   if (tight_log_bytes_ && ships_history()) memory_.evict_written();
+  for (const auto& [to, stream] : snapshots_.check_allowances(node_.status(), log_bytes, config_, tight_log_bytes_.has_value()))
+    snapshot_failed(to, stream, now_micros);
   raft::Index cut = std::min({index, node_.applied_index(), needed_by_others(log_bytes)});
   // A restart rebuilds the request ids from the log (docs/internals/protocols.md, protocol 9).
   if (auto needed = memory_.first_in_log_alone(index)) cut = std::min(cut, *needed - 1);
@@ -74,7 +76,7 @@ bool Replica::snapshot_chunk(model::ReplicaId to, uint64_t stream, const raft::S
                              uint64_t now_micros) {
   now_micros_ = now_micros;
   if (failure_) return false;
-  snapshots_.set_sent_index(to, stream, meta.index);
+  snapshots_.record_sent(to, stream, meta.index, offset);
   return node_.snapshot_chunk(to, stream, meta, offset, done, std::move(data));
 }
 

@@ -1,22 +1,22 @@
 // The bookkeeping of snapshot transfers, and the checks of a received snapshot.
 #include "cluster/replica/snapshot_transfers.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "model/assert.h"
 
 namespace stator::cluster {
 
-void SnapshotTransfers::take_work(raft::Ready& ready, raft::Index applied, ReplicaOutputs& out) {
+void SnapshotTransfers::take_work(raft::Ready& ready, ReplicaOutputs& out) {
   for (const raft::SnapshotClose& close : ready.snapshot_closes) {
     auto it = outgoing_.find(close.to);
-    if (it != outgoing_.end() && it->second.stream == close.stream) outgoing_.erase(it);
+    if (it != outgoing_.end() && it->second.stream == close.stream) it->second.closed = true;
     out.snapshot_closes.push_back(close);
   }
   for (const raft::SnapshotRequest& request : ready.snapshot_requests) {
     Outgoing& outgoing = outgoing_[request.to];
-    // The snapshot is opened later, so its index will be at least this.
-    if (outgoing.stream != request.stream) outgoing = {request.stream, applied};
+    if (outgoing.stream != request.stream) outgoing = {.stream = request.stream};
     out.snapshot_requests.push_back(request);
   }
   if (ready.snapshot_abandoned) {
@@ -31,13 +31,52 @@ void SnapshotTransfers::take_work(raft::Ready& ready, raft::Index applied, Repli
   }
 }
 
-void SnapshotTransfers::set_sent_index(model::ReplicaId to, uint64_t stream, raft::Index index) {
-  if (const auto it = outgoing_.find(to); it != outgoing_.end() && it->second.stream == stream) it->second.index = index;
+void SnapshotTransfers::record_sent(model::ReplicaId to, uint64_t stream, raft::Index index, uint64_t offset) {
+  const auto it = outgoing_.find(to);
+  if (it == outgoing_.end() || it->second.stream != stream || it->second.closed) return;
+  Outgoing& outgoing = it->second;
+  outgoing.index = index;
+  if (offset > outgoing.sent_bytes) copied_bytes_ += offset - outgoing.sent_bytes;
+  // Repeated pieces are no progress. At offset 0 the receiver has lost all that it had.
+  outgoing.sent_bytes = offset == 0 ? 0 : std::max(outgoing.sent_bytes, offset);
+}
+
+void SnapshotTransfers::record_replayed(const std::vector<raft::Entry>& entries) {
+  for (const raft::Entry& entry : entries) copied_bytes_ += entry.data ? entry.data->size() : 0;
+}
+
+std::vector<raft::SnapshotClose> SnapshotTransfers::check_allowances(const raft::Status& status, uint64_t log_bytes,
+                                                                     const ReplicaConfig& config, bool short_of_space) {
+  std::vector<raft::SnapshotClose> exceeded;
+  const uint64_t entry_bytes = log_bytes / std::max<uint64_t>(status.last + 1 - status.first, 1);  // on average
+  const auto keeps_allowance = [&](model::ReplicaId to, Outgoing& outgoing) {
+    const auto peer = std::ranges::find(status.peers, to, &raft::PeerStatus::replica);
+    if (peer == status.peers.end() || !outgoing.index) return !outgoing.closed;
+    const uint64_t lacking = entry_bytes * (status.last - std::min(status.last, std::max(peer->match, *outgoing.index)));
+    // Either the transfer has failed, or the receiver is close enough for the rule that applies to all members.
+    if (outgoing.closed && (peer->match < *outgoing.index || lacking <= config.log_bytes_max / 2)) return false;
+    outgoing.urgent = lacking > config.snapshot_log_bytes;
+    if (lacking <= config.snapshot_log_bytes + (short_of_space ? 0 : 2 * outgoing.sent_bytes)) return true;
+    if (!outgoing.closed) exceeded.push_back({to, outgoing.stream});
+    return false;
+  };
+  for (auto it = outgoing_.begin(); it != outgoing_.end();)
+    it = keeps_allowance(it->first, it->second) ? std::next(it) : outgoing_.erase(it);
+  return exceeded;
 }
 
 std::optional<raft::Index> SnapshotTransfers::sent_index(model::ReplicaId to) const {
   const auto it = outgoing_.find(to);
-  return it == outgoing_.end() ? std::nullopt : std::optional(it->second.index);
+  return it == outgoing_.end() ? std::nullopt : it->second.index;
+}
+
+bool SnapshotTransfers::is_urgent(model::ReplicaId to) const {
+  const auto it = outgoing_.find(to);
+  return it != outgoing_.end() && it->second.urgent;
+}
+
+bool SnapshotTransfers::is_sending() const {
+  return std::ranges::any_of(outgoing_, [](const auto& one) { return !one.second.closed && one.second.sent_bytes != 0; });
 }
 
 bool SnapshotTransfers::complete(SnapshotState whole, StateMachine& machine) {

@@ -89,6 +89,8 @@ cluster::ReplicaConfig Cluster::draw_config() {
     config.log_bytes_max = world_.chance(500) ? 0 : random_.between(0, 600);
     config.log_cut_entries_min = random_.between(1, 4);
   }
+  if (config.raft.snapshot_resend_ticks % 2 == 0) config.raft.snapshot_pause_ticks_max = 8 * config.raft.snapshot_resend_ticks;
+  if (config.raft.snapshot_resend_ticks % 3 == 0) config.snapshot_log_bytes = config.log_bytes_max;
   if (focus_ == Focus::kLeadersLinger) {
     config.raft.election_ticks_max = random_.between(40, 80);
     config.raft.inflight_messages_max = 8;
