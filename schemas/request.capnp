@@ -201,6 +201,7 @@ struct Report {
     callsKnown @12 :Bool;
     lanes @13 :Data;            # of a global table: a PartitionReport message (schemas/region_writes.capnp); empty: none
     changeLogBytes @14 :UInt64;
+    copiedBytes @15 :UInt64;    # sent to members that are behind, since the group was last whole
   }
 
   struct CapacityUse {

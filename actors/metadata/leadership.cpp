@@ -158,6 +158,7 @@ void balance_leaders(const ClusterView& view, GraphHandover& graphs) {
     if (transfers.size() == kBalanceTransfersMax) break;
     const cluster::Partition* partition = here.serving() ? state->partitions.get(here.partition) : nullptr;
     if (partition == nullptr || partition->first_leader == here.port->replica()) continue;
+    if (here.port->sends_snapshot) continue;  // the next leader would begin it again
     for (const cluster::ReplicaPlace& place : partition->replicas) {
       if (place.id != partition->first_leader || !others->may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
       if (!view.verdict_of(place.node).sound() || is_in_doubt(view, place.node)) continue;

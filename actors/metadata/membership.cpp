@@ -107,7 +107,7 @@ std::string decommission_progress(const ClusterView& view, const cluster::Cluste
   // While a leadership is handed over, the voters of its partition are not known.
   const bool all_led = sight.groups.size() == state.partitions.size();
   if (const std::string why = cluster::why_not_stopped(state, sight, node); all_led && !why.empty()) text += "; warning: " + why;
-  return text;
+  return text + cluster::copy_progress_text(copied_bytes(view, state));
 }
 
 // What the operator is told, once the command has had `result` and left `state`.
@@ -182,6 +182,14 @@ cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterSt
     if (!runs_with_recorded_folder(view, record, connections->up.get(id))) sight.nodes[id].live = false;
   }
   return sight;
+}
+
+uint64_t copied_bytes(const ClusterView& view, const cluster::ClusterState& state) {
+  cluster::Sight sight;
+  view.leaders.see(state, sight);
+  uint64_t bytes = 0;
+  for (const auto& [id, group] : sight.groups) bytes += group.copied_bytes;
+  return bytes;
 }
 
 cluster::NodeRecord initial_node_record(const model::NodeIdentity& member) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/metadata/membership.h"
 #include "actors/partition/split_finder.h"
 #include "actors/runtime/clock.h"
 #include "cluster/metadata/planner/plan_rules.h"
@@ -118,8 +119,10 @@ void SplitCoordinator::answer_operator(const cluster::AdministerRequest& request
     largest_size = size;
     largest = partition->id;
   }
-  const cluster::AdministerReply status{count >= request.partitions ? AdministerState::kDone : AdministerState::kUnderWay,
-                                        partition_count_text(request.table, count), static_cast<uint32_t>(count)};
+  cluster::AdministerReply status{count >= request.partitions ? AdministerState::kDone : AdministerState::kUnderWay,
+                                  partition_count_text(request.table, count), static_cast<uint32_t>(count)};
+  // A partition is not split while one of its replicas is being copied.
+  if (status.state == AdministerState::kUnderWay) status.text += cluster::copy_progress_text(copied_bytes(view_, *state));
   const bool enough = count + splitting >= request.partitions || splitting >= cluster::kSplitsMax;
   if (enough || !largest) return reply(cluster::encode(status));
   auto held = std::make_shared<net::Reply>(std::move(reply));

@@ -122,6 +122,7 @@ net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const R
   if (state && state->bootstrapped()) {
     add_members(view, *state, document);
     document.moves_paused = cluster::moves_paused(*state);
+    document.copied_bytes = copied_bytes(view, *state);
     if (view.metadata.serving) document.planner = *view.planner_status.get();
     if (!view.alone() && document.has_majority) document.tolerance = tolerance_status(view, *state);
   } else if (!view.alone()) {

@@ -190,6 +190,10 @@ void ReplicaManager::partition_turned(const std::shared_ptr<PartitionPort>& port
   port->lag.store(lag->entries, std::memory_order_relaxed);
   const bool other_members = port->set_group({replica.applied_state().membership, std::move(lag->members)});
   port->complete.store(lag->complete, std::memory_order_release);
+  const cluster::SnapshotTransfers& snapshots = replica.snapshots();
+  if (lag->complete) port->copied_bytes_when_complete = snapshots.copied_bytes();
+  port->copied_bytes.store(snapshots.copied_bytes() - port->copied_bytes_when_complete, std::memory_order_relaxed);
+  port->sends_snapshot.store(snapshots.is_sending(), std::memory_order_relaxed);
   // A move has advanced, and group 0's leader is waiting for the report.
   if (other_members && replica.serving()) announce(*port, replica);
 }

@@ -116,9 +116,12 @@ class PartitionPort {
   cluster::Report::Leadership leadership(raft::Term term, bool serving, raft::Membership members) const {
     const bool whole = complete.load(std::memory_order_acquire);
     return {partition_,    term,            serving,           totals(), std::move(members), whole,
-            held->epoch(), split_wish.at(), upkeep ? upkeep->lane_report() : std::string()};
+            held->epoch(), split_wish.at(), upkeep ? upkeep->lane_report() : std::string(), copied_bytes.load()};
   }
   std::atomic<bool> complete{false};   // leader: the members are those that are wished, and none lags far behind
+  std::atomic<bool> sends_snapshot{false};  // leader: SnapshotTransfers::is_sending()
+  std::atomic<uint64_t> copied_bytes{0};    // leader: as in cluster::Leadership
+  uint64_t copied_bytes_when_complete = 0;  // SnapshotTransfers::copied_bytes() then; only for the replica's actor
   std::atomic<int64_t> leader_heard_ms{0};  // steady clock
 
  private:

@@ -9,7 +9,10 @@ std::vector<model::NodeId> ReportSchedule::recipients(Report report, model::Node
   report.disk.reset();
   report.consumed.reset();
   report.load.clear();
-  for (Leadership& leadership : report.partitions) leadership.totals = {};
+  for (Leadership& leadership : report.partitions) {
+    leadership.totals = {};
+    leadership.copied_bytes = 0;
+  }
   const std::string before = std::exchange(told_, encode_report(report));
   const size_t peers = report.reaches.size();
   if (before != told_ || !metadata_leader || peers <= kReportTurnsPerRound) return std::move(report.reaches);

@@ -8,6 +8,15 @@
 
 namespace stator::cluster {
 
+constexpr std::string_view kCopyProgressPrefix = "; copying replicas: ";
+
+std::string copy_progress_text(uint64_t copied_bytes) {
+  const uint64_t megabytes = copied_bytes >> 20U;
+  return megabytes == 0 ? std::string() : std::string(kCopyProgressPrefix) + std::to_string(megabytes) + " MB so far";
+}
+
+std::string_view without_copy_progress(std::string_view text) { return text.substr(0, text.rfind(kCopyProgressPrefix)); }
+
 std::string encode(const AdministerRequest& request) {
   capnp::MallocMessageBuilder message(8);
   auto out = message.initRoot<schemas::Administer>();

@@ -58,6 +58,10 @@ struct AdministerReply {
   bool operator==(const AdministerReply&) const = default;
 };
 
+// The end of a reply's text while replicas are being copied. It is empty for less than a megabyte.
+std::string copy_progress_text(uint64_t copied_bytes);
+std::string_view without_copy_progress(std::string_view text);
+
 std::string encode(const AdministerRequest& request);
 std::string encode(const AdministerReply& reply);
 // kMalformed for what is no such body, a verb or a state that is not known, and a missing node.

@@ -21,6 +21,7 @@ struct Leadership {
   uint32_t range_epoch = 0;   // as applied
   std::string split_at = {};  // it should be split here: it is large; empty: no
   std::string lanes = {};     // of a global table: an encoded PartitionReport (cluster/regions/reports.h)
+  uint64_t copied_bytes = 0;  // sent to members that are behind, since the group was last whole
 };
 
 }  // namespace stator::cluster

@@ -51,6 +51,7 @@ std::string encode_report(const Report& report) {
     list[i].setItems(leadership.totals.items.items);
     list[i].setBytes(leadership.totals.items.bytes);
     list[i].setChangeLogBytes(leadership.totals.change_log_bytes);
+    list[i].setCopiedBytes(leadership.copied_bytes);
     list[i].setWhole(leadership.whole);
     list[i].setRangeEpoch(leadership.range_epoch);
     if (!leadership.split_at.empty()) list[i].setSplitAt(data_of(leadership.split_at));
@@ -101,7 +102,8 @@ model::Result<Report, WireError> decode_report(std::string_view body) {
                                    entry.getWhole(),
                                    entry.getRangeEpoch(),
                                    std::string(view_of(entry.getSplitAt())),
-                                   std::string(view_of(entry.getLanes()))});
+                                   std::string(view_of(entry.getLanes())),
+                                   entry.getCopiedBytes()});
     }
     return report;
   });

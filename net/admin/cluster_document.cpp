@@ -73,6 +73,7 @@ void cluster_document_fields(api::json::Fields& field, ClusterDocument& document
   field("under_replicated_partitions", document.under_replicated_partitions);
   field("fully_replicated", document.fully_replicated);
   field("moves_paused", document.moves_paused);
+  field("copied_bytes", document.copied_bytes);
   field("planner", document.planner, api::json::kOmitEmpty);
   vitals_fields(field, document.vitals);
   if (field.present("can_lose", document.tolerance.has_value()))

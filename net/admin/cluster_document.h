@@ -77,6 +77,7 @@ struct ClusterDocument {
   Vitals vitals;                       // of this node
   std::optional<Tolerance> tolerance;  // empty for a single process, and without a majority
   bool moves_paused = false;
+  uint64_t copied_bytes = 0;    // sent to the replicas that are still catching up
   std::string planner;          // what the planner is doing, or why it waits; only on the metadata leader
   std::vector<Member> members;  // empty for a single process
   std::vector<Table> tables;

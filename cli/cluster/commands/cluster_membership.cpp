@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/commands/init_check.h"
@@ -12,6 +13,7 @@
 #include "cli/cluster/launch/cluster_stop.h"
 #include "cli/cluster/local/cluster_settings.h"
 #include "cli/cluster/remote/cluster_administer.h"
+#include "cli/cluster/remote/progress_printer.h"
 #include "cli/cluster/status/cluster_problems.h"
 #include "cli/cluster/status/cluster_status.h"
 
@@ -20,7 +22,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kHealthPatience = std::chrono::minutes(10);
+constexpr auto kHealthPatience = std::chrono::minutes(10);  // without any data being copied
 constexpr auto kHealthPoll = std::chrono::milliseconds(100);
 
 std::string name_of(unsigned node) { return "node " + std::to_string(node); }
@@ -76,6 +78,12 @@ model::Result<std::vector<net::LinkAddress>, std::string> whom_to_ask(const Clus
   return peers;
 }
 
+uint64_t copied_bytes_of(const ClusterView& view) {
+  uint64_t bytes = 0;
+  for (const NodeView& node : view.nodes) bytes = std::max(bytes, node.answer ? node.answer->copied_bytes : 0);
+  return bytes;
+}
+
 // A cluster in which all is well, locked so that it stays so.
 struct Healthy {
   std::unique_ptr<ClusterLock> lock;
@@ -86,8 +94,9 @@ struct Healthy {
 // Waits until all is well; tells what it waits for. The folder is not locked meanwhile, since `restart` may have to bring back
 // what is missing. Nothing: it did not get so, or was interrupted.
 std::optional<Healthy> await_health(ClusterFolder& folder, bool& interrupted) {
-  const auto deadline = Clock::now() + kHealthPatience;
-  std::string told;
+  auto deadline = Clock::now() + kHealthPatience;
+  ProgressPrinter printer;
+  uint64_t copied = 0;
   std::unique_ptr<ClusterLock> locked;
   while (true) {
     auto state = load_cluster(folder);
@@ -108,8 +117,9 @@ std::optional<Healthy> await_health(ClusterFolder& folder, bool& interrupted) {
       }
       missing = lock.error();
     }
-    if (missing != told) say("waiting: " + missing);
-    told = missing;
+    const uint64_t copied_before = std::exchange(copied, copied_bytes_of(view));
+    if (copied > copied_before) deadline = Clock::now() + kHealthPatience;
+    printer.show("waiting: " + missing + cluster::copy_progress_text(copied));
     if (Clock::now() > deadline) return std::nullopt;
     if (stop_signal_came(kHealthPoll)) {
       interrupted = true;

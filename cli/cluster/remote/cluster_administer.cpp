@@ -3,6 +3,7 @@
 
 #include <cstdio>
 
+#include "cli/cluster/remote/progress_printer.h"
 #include "cli/server_names.h"
 #include "model/assert.h"
 #include "server/output/terminal.h"
@@ -17,7 +18,7 @@ using State = cluster::AdministerState;
 constexpr auto kCallTimeout = std::chrono::milliseconds(3'000);
 constexpr auto kAskAgain = std::chrono::milliseconds(200);
 constexpr auto kPatienceToBegin = std::chrono::seconds(30);
-constexpr auto kPatienceUnderWay = std::chrono::minutes(30);  // without a replica that has moved
+constexpr auto kPatienceUnderWay = std::chrono::minutes(30);  // without any progress
 
 }  // namespace
 
@@ -26,7 +27,7 @@ int administer(const Launcher& launcher, const std::vector<net::LinkAddress>& pe
   STATOR_ASSERT(!peers.empty(), "somebody has to be asked");
   auto transport = LinkInitTransport::start(kCallTimeout, launcher.version, launcher.certs);
   if (!transport) return fail(transport.error());
-  std::string told;
+  ProgressPrinter printer;
   bool begun = false;
   auto progress = Clock::now();
   for (size_t turn = 0;;) {
@@ -44,11 +45,8 @@ int administer(const Launcher& launcher, const std::vector<net::LinkAddress>& pe
     }
     begun |= state == State::kUnderWay;
     if (state == State::kAgain) ++turn;
-    if (text != told && (state == State::kUnderWay || !begun)) {
-      say(text);
-      told = text;
-      if (state == State::kUnderWay) progress = Clock::now();
-    }
+    const bool changed = (state == State::kUnderWay || !begun) && printer.show(text);
+    if (changed && state == State::kUnderWay) progress = Clock::now();
     if (Clock::now() - progress > (begun ? Clock::duration(kPatienceUnderWay) : Clock::duration(kPatienceToBegin)))
       return fail(begun ? "no progress for a long time; last: " + text + "; the cluster continues by itself" : text);
     if (stop_signal_came(kAskAgain)) {
