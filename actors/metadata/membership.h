@@ -19,8 +19,8 @@ cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterStat
 // What this node sees of the cluster. A node is live only if it is connected with the data folder that `state` names. Any thread.
 cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state);
 
-// What leaders have sent to the replicas that are still catching up, in the whole cluster. Copies wait for each other, so any change
-// of this is progress for a command that waits for one of them. Any thread.
+// What leaders have sent to the replicas that are still catching up, in the whole cluster. Copies wait for each other, so any
+// change of this is progress for a command that waits for one of them. Any thread.
 uint64_t copied_bytes(const ClusterView& view, const cluster::ClusterState& state);
 
 // Submits the next commands of cluster/metadata/rebalance.h. The step lasts until they are answered.

@@ -383,6 +383,70 @@ TEST(Snapshot, ADeadPeerKeepsNoneOpen) {
   EXPECT_EQ(requests, 0u);
 }
 
+// Returns what the leader has done while replica 3 was silent for so many ticks.
+std::pair<size_t, size_t> closes_and_requests(Lone& lone, uint32_t ticks) {
+  size_t closes = 0, requests = 0;
+  for (uint32_t i = 0; i < ticks; ++i) {
+    lone.ticks(1);
+    lone.step(2, 2, HeartbeatResponse{});
+    const Output out = lone.pump();
+    closes += out.snapshot_closes.size();
+    requests += out.snapshot_requests.size();
+  }
+  return {closes, requests};
+}
+
+TEST(Snapshot, OneThatHasBegunWaitsForASilentPeerButNotForEver) {
+  const uint32_t pause_max = Config{}.snapshot_pause_ticks_max;
+  using Counts = std::pair<size_t, size_t>;
+  Lone lone = cut_leader();
+  lone.step(3, 2, AppendResponse{true, 10, 0, 0});
+  const uint64_t stream = lone.pump().snapshot_requests.at(0).stream;
+  lone.step(3, 2, SnapshotAck{stream, 0, 7});
+  lone.pump();
+  lone->peer_connection_lost(id(3));
+  EXPECT_EQ(closes_and_requests(lone, pause_max - 10), Counts(0, 0));
+  lone.step(3, 2, HeartbeatResponse{});
+  lone.ticks(1);
+  const Output resumed = lone.pump();
+  ASSERT_EQ(resumed.snapshot_requests.size(), 1u);
+  EXPECT_EQ(resumed.snapshot_requests[0].stream, stream);
+  EXPECT_EQ(resumed.snapshot_requests[0].offset, 7u);
+  lone.step(3, 2, SnapshotAck{stream, 7, 9});
+  lone.pump();
+  EXPECT_EQ(closes_and_requests(lone, pause_max - 10), Counts(0, 0)) << "progress starts the time anew";
+  EXPECT_EQ(closes_and_requests(lone, 20), Counts(1, 0));
+}
+
+TEST(Snapshot, AReceiverThatLosesItsLeaderKeepsItsPieces) {
+  Lone lone = follower({1}, 2);
+  lone.step(2, 2, SnapshotChunk{meta(10, 2), 1, 0, false, bytes("half")});
+  lone.pump();
+  lone->snapshot_stored(1, 0);
+  lone.pump();
+  lone->peer_connection_lost(id(2));
+  lone.ticks(200);
+  const Output silence = lone.pump();
+  EXPECT_FALSE(silence.snapshot_abandoned);
+  EXPECT_TRUE(silence.messages.empty());
+  lone.step(3, 3, PreVoteRequest{10, 2});
+  EXPECT_TRUE(lone.pump().to<PreVoteResponse>(3)->granted) << "it does not keep others from being elected";
+  lone.step(2, 2, SnapshotChunk{meta(10, 2), 1, 4, true, bytes("rest")});
+  lone.pump();
+  lone->snapshot_stored(1, 4);
+  EXPECT_TRUE(lone.pump().installed);
+}
+
+// It may be the only one that can win.
+TEST(Snapshot, AReceiverThatAppendsHaveCaughtUpCampaigns) {
+  Lone lone = follower({1}, 2);
+  lone.step(2, 2, SnapshotChunk{meta(3, 2), 1, 0, false, bytes("half")});
+  lone.step(2, 2, Append{1, 1, 1, {entry(2, 2), entry(3, 2), entry(4, 2)}});
+  lone.pump();
+  lone.ticks(20);
+  EXPECT_NE(lone.pump().to<PreVoteRequest>(3), nullptr);
+}
+
 TEST(Snapshot, LeadershipsEndClosesThem) {
   Lone lone = cut_leader();
   lone.step(3, 2, AppendResponse{true, 10, 0, 0});

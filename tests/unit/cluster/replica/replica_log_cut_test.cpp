@@ -58,6 +58,102 @@ TEST_F(ReplicaSnapshotTest, TheLogIsKeptForASnapshotOnItsWay) {
   expect_equal(1, 3);
 }
 
+// Member 3 needs a snapshot. Its messages are lost while the others write, and no time passes.
+class SnapshotAllowanceTest : public ReplicaSnapshotTest {
+ protected:
+  static constexpr uint64_t kEntryBytes = 100;
+  static constexpr int kAllowedEntries = 30;
+
+  SnapshotAllowanceTest() {
+    for (auto& member : group.members) {
+      member->config.snapshot_log_bytes = kAllowedEntries * kEntryBytes;
+      member->start();
+    }
+    group.elect(1);
+    leave_behind();
+    group.cut_off = {};
+  }
+  void write_without_the_receiver(int count) {
+    group.cut_off = {3};
+    write(count);
+    cut(1, (replica(1).node().last_index() + 1 - replica(1).node().first_index()) * kEntryBytes);
+  }
+  // Returns the snapshot's index.
+  raft::Index send_two_pieces() {
+    until_a_piece_waits();
+    const raft::Index index = group[3].pieces.front().chunk.meta.index;
+    group[3].store_piece();
+    until_a_piece_waits();
+    return index;
+  }
+  raft::Index first_index() { return replica(1).node().first_index(); }
+};
+
+TEST_F(SnapshotAllowanceTest, ASnapshotThatWaitsForItsTurnPinsNoLog) {
+  for (int i = 0; i < 50 && group[1].snapshot_requests.empty(); ++i) {
+    group[1].tick_heartbeat();
+    for (auto& member : group.members) member->take(), member->sync(), group.deliver(*member);
+  }
+  ASSERT_FALSE(group[1].snapshot_requests.empty());
+  const auto waiting = std::exchange(group[1].snapshot_requests, {});
+  write_without_the_receiver(20);
+  EXPECT_EQ(first_index(), group[1].state.index + 1);
+
+  replica(1).snapshot_opens(waiting.front().to, waiting.front().stream);
+  const raft::Index opened_at = group[1].state.index;
+  write_without_the_receiver(20);
+  EXPECT_EQ(first_index(), opened_at + 1);
+  come_back();
+  EXPECT_EQ(group[3].installs, 1);
+}
+
+TEST_F(SnapshotAllowanceTest, ItGrowsWithWhatWasSentAndThenEndsTheTransfer) {
+  const raft::Index index = send_two_pieces();
+  const auto earned = static_cast<int>(2 * group[1].piece_bytes / kEntryBytes);
+  EXPECT_EQ(replica(1).snapshots().copied_bytes(), group[1].piece_bytes);
+  write_without_the_receiver(kAllowedEntries);
+  EXPECT_FALSE(replica(1).snapshots().is_urgent(model::ReplicaId(3)));
+  write_without_the_receiver(earned);
+  EXPECT_TRUE(replica(1).snapshots().is_urgent(model::ReplicaId(3)));
+  EXPECT_LE(first_index(), index + 1);
+  EXPECT_TRUE(replica(1).snapshots().is_sending());
+
+  write_without_the_receiver(1);
+  EXPECT_EQ(first_index(), group[1].state.index + 1);
+  EXPECT_TRUE(group[1].outgoing.empty());
+  come_back();
+  EXPECT_EQ(group[3].installs, 1);
+  expect_equal(1, 3);
+}
+
+TEST_F(SnapshotAllowanceTest, ItDoesNotGrowWhileTheDiskIsShortOfSpace) {
+  send_two_pieces();
+  replica(1).set_tight_log_bytes(UINT64_MAX);
+  write_without_the_receiver(kAllowedEntries + 1);
+  EXPECT_EQ(first_index(), group[1].state.index + 1);
+}
+
+TEST_F(SnapshotAllowanceTest, ItLastsUntilTheReceiverHasCaughtUp) {
+  const raft::Index index = send_two_pieces();
+  write_without_the_receiver(20);
+  group.cut_off = {};
+  for (int i = 0; i < 200 && !group[1].outgoing.empty(); ++i) {
+    group[1].tick_heartbeat();
+    for (uint64_t id : {1, 2, 3}) group[id].settle(), group.deliver(group[id]);
+  }
+  ASSERT_EQ(group[3].installs, 1);
+  ASSERT_EQ(group[3].state.index, index);
+  write_without_the_receiver(5);
+  EXPECT_EQ(first_index(), index + 1);
+  come_back();
+  EXPECT_EQ(group[3].installs, 1);
+  expect_equal(1, 3);
+
+  write_without_the_receiver(0);
+  write_without_the_receiver(20);
+  EXPECT_EQ(first_index(), group[1].state.index + 1) << "now it is a member like any other";
+}
+
 // A learner with an empty disk is only a member that is far behind.
 TEST_F(ReplicaSnapshotTest, Group0sStateComesWhole) {
   Carrier::MakeMachine metadata = [](const Rows& rows) -> std::unique_ptr<StateMachine> {

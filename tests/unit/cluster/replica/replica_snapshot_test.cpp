@@ -246,6 +246,24 @@ TEST_F(ReplicaSnapshotTest, AMemberThatGoesAwayKeepsNoneOpen) {
   expect_equal(1, 3);
 }
 
+TEST_F(ReplicaSnapshotTest, ItGoesOnWhereItWasAfterABrokenConnection) {
+  leave_behind();
+  group.cut_off = {};
+  until_a_piece_waits();
+  group[3].store_piece();
+  until_a_piece_waits();
+  const uint64_t stream = group[3].pieces.front().chunk.stream;
+  group.cut_off = {3};
+  replica(1).peer_connection_lost(model::ReplicaId(3), group[1].now);
+  replica(3).peer_connection_lost(model::ReplicaId(1), group[3].now);
+  group.tick(20 * group[1].config.raft.election_ticks_max);
+  EXPECT_TRUE(group[1].outgoing.contains({model::ReplicaId(3), stream}));
+  come_back();
+  EXPECT_EQ(group[3].abandoned, 0);
+  EXPECT_EQ(group[3].installs, 1);
+  expect_equal(1, 3);
+}
+
 TEST_F(ReplicaSnapshotTest, ASnapshotThatCannotBeHadIsTriedAgain) {
   leave_behind();
   group.cut_off = {};

@@ -72,6 +72,7 @@ TEST(RequestWire, ReportsComeBack) {
   sent.consumed = {{{model::TableId(7), 2}, 30, 40}};
   sent.partitions.push_back({model::PartitionId(7), 3, true, {{4, 500}},
                              {{model::ReplicaId(1001), model::ReplicaId(1002)}, {model::ReplicaId(1003)}}, true, 2, "at"});
+  sent.partitions[0].copied_bytes = 8;
   sent.load = "load";
   auto got = decode_report(encode_report(sent));
   ASSERT_TRUE(got.ok());
@@ -83,6 +84,7 @@ TEST(RequestWire, ReportsComeBack) {
   EXPECT_EQ(got->partitions[0].members, sent.partitions[0].members);
   EXPECT_TRUE(got->partitions[0].whole && got->partitions[0].serving);
   EXPECT_EQ(got->partitions[0].split_at, "at");
+  EXPECT_EQ(got->partitions[0].copied_bytes, 8u);
   EXPECT_EQ(got->load, "load");
   EXPECT_TRUE(same(got->partitions[0].totals.items, sent.partitions[0].totals.items));
   sent.reaches.assign(kNodesMax + 1, model::NodeId(1));

@@ -146,6 +146,45 @@ TEST_F(ChangeLogTest, ItsExtentAndTheRestOfTheStateSurviveARestartAndASnapshot) 
   EXPECT_EQ(log_->complete_from(changes_of(state)), (model::StreamPlace{50, 3}));
 }
 
+TEST_F(ChangeLogTest, ATrimFollowsASnapshotAndDoesNotOvertakeIt) {
+  const auto open_store = [this](const std::string& path) {
+    (void)files_.CreateDir(path);
+    return std::move(*ItemStore::open(std::move(*StripedEngine::open(files_, path, items_engine_options(), {}))));
+  };
+  const auto trim = [this] {
+    ASSERT_OK(log_->trim([](ChangesId id) { return ChangeLog::Horizon{{id == kLog ? UINT64_MAX : 0}, {}}; }));
+  };
+  options_.file_bytes = 1;
+  open();
+  for (Index from = 1; from < 100; from += 10) {
+    append(from, from + 9);
+    ASSERT_OK(log_->sync());
+  }
+  const auto sender = open_store("/sender"), receiver = open_store("/receiver");
+  PartitionState state = state_of(address(kLog.partition.value, 70), *sender->allocate_space(), 100);
+  state.changes = kLog.number;
+  ASSERT_OK(sender->apply(std::vector<ApplyBatch>{{state, {}, {}, {}}}));
+  auto reader = std::move(*SnapshotReader::open(*sender, kLog.partition, 1000, log_.get()));
+  const auto writer = std::move(*SnapshotWriter::begin(*receiver, kLog.partition, log_.get()));
+  for (uint64_t offset = 0; !writer->complete();) {
+    const auto piece = reader->read(offset);
+    ASSERT_OK(piece);
+    ASSERT_OK(writer->write(offset, *piece->bytes));
+    offset += piece->bytes->size();
+    reader->release_files();
+    trim();
+  }
+  EXPECT_GT(log_->begin(kLog), 80u);
+  for (Index index = 1; index <= 100; ++index)
+    EXPECT_EQ(*log_->read(changes_of(writer->state()), index, 1)->at(0), *entry_of(index));
+  sender->engine().advance_snapshot_epoch();
+  const uint64_t epoch = sender->engine().advance_snapshot_epoch();
+  EXPECT_GT(sender->engine().advance_snapshot_epoch(), epoch) << "the reader no longer holds up rewrites";
+  reader.reset();
+  trim();
+  EXPECT_EQ(log_->begin(kLog), 101u);
+}
+
 TEST(ChangeLogDescriptors, SyncedLogsHoldNoneAndContinueTheirFiles) {
   const auto count_files = [](const std::filesystem::path& folder) {
     return std::distance(std::filesystem::directory_iterator(folder), {});

@@ -108,6 +108,22 @@ class SnapshotStreamTest : public testing::Test {
   SpaceId space_;
 };
 
+TEST_F(SnapshotStreamTest, ReleasingItsFilesChangesNoPiece) {
+  ASSERT_OK(sender_->sync());
+  const std::vector<SnapshotPiece> expected = all_pieces(*reader());
+  auto out = reader();
+  uint64_t offset = 0;
+  Index next = 101;
+  for (const SnapshotPiece& piece : expected) {
+    ASSERT_EQ(*out->read(offset)->bytes, *piece.bytes);
+    offset += piece.bytes->size();
+    out->release_files();
+    write(next, next);
+    ++next;
+    ASSERT_OK(sender_->sync());
+  }
+}
+
 TEST_F(SnapshotStreamTest, ArrivesAsItWasAtOneMoment) {
   auto out = reader();
   const std::string before = dump(*sender_, space_);
