@@ -129,6 +129,8 @@ Result<std::optional<std::string>> Engine::get(std::string_view key,
 }
 
 std::unique_ptr<leveldb::Iterator> Engine::iterate(const leveldb::Snapshot* snapshot, bool fill_cache) const {
+  // LevelDB opens the tables of level 0 while it holds its mutex. A job that got this one's slot would only wait for that mutex.
+  const ReadScope scope(OnCacheMiss::kBlock);
   return std::unique_ptr<leveldb::Iterator>(db_->NewIterator(read_options(options_, snapshot, fill_cache)));
 }
 

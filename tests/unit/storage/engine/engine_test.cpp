@@ -2,6 +2,7 @@
 // never wrong data.
 #include "storage/engine/engine.h"
 
+#include "storage/files/read_scope.h"
 #include "tests/unit/storage/fixtures.h"
 
 namespace stator::storage {
@@ -230,6 +231,50 @@ TEST(EngineOnDisk, SaysThatTheFolderIsLocked) {
   auto first = Engine::open(*files, folder.path() + "/db", items_engine_options());
   ASSERT_OK(first);
   EXPECT_CODE(ErrorCode::kLocked, Engine::open(*files, folder.path() + "/db", items_engine_options()));
+}
+
+// No block of these tables is in the page cache.
+class ColdTables final : public FileSystem {
+ public:
+  explicit ColdTables(FileSystem& files) : FileSystem(&files) {}
+  leveldb::Status sync_directory(const std::string& /*directory*/) override { return leveldb::Status::OK(); }
+  leveldb::Status NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) override {
+    const leveldb::Status status = FileSystem::NewRandomAccessFile(name, file);
+    if (status.ok()) *file = new Table(*file);
+    return status;
+  }
+
+ private:
+  struct Table final : leveldb::RandomAccessFile {
+    explicit Table(leveldb::RandomAccessFile* opened) : file(opened) {}
+    leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
+      return ReadScope::take_probe() ? ReadScope::fail_probe() : file->Read(offset, size, result, scratch);
+    }
+    std::unique_ptr<leveldb::RandomAccessFile> file;
+  };
+};
+
+// The regression: a reader lent its slot while LevelDB held its mutex to open a table, and the next reader waited for the mutex.
+TEST_F(EngineTest, CreatingAnIteratorKeepsTheReadersSlot) {
+  struct CountingWaiter final : DiskWaiter {
+    void begin_wait(uint64_t /*held_bytes*/, bool /*required*/) override { ++waits; }
+    void end_wait() override {}
+    int waits = 0;
+  } waiter;
+  open();
+  ASSERT_OK(put("a", "1", true));
+  engine_.reset();
+  open();  // This turns the log into a table of level 0.
+  engine_.reset();
+  ColdTables cold(files_);
+  const auto engine = Engine::open(cold, "/db", items_engine_options());
+  ASSERT_OK(engine);
+  ASSERT_EQ((*engine)->level0_files(), 1);
+  const ReadScope scope(OnCacheMiss::kYield);
+  const auto rows = (*engine)->iterate();
+  EXPECT_EQ(waiter.waits, 0);
+  rows->SeekToFirst();
+  EXPECT_EQ(waiter.waits, 1);
 }
 
 TEST(EngineInMemory, WorksLikeOnDisk) {
