@@ -45,6 +45,7 @@ class ReaderPool::Worker final : public DiskWaiter {
     was_large_ = allocated_bytes_ == 0 ? long_jobs_ != 0 && taken >= kLargeJobTime : allocated_bytes_ >= kLargeJobBytes;
     ++pool_.idle_;
     --pool_.running_;
+    ++pool_.handovers_;
     pool_.long_running_ -= long_jobs_;
     if (pool_.resuming_ != 0) pool_.slot_freed_.notify_one();
     return taken;
@@ -63,6 +64,7 @@ class ReaderPool::Worker final : public DiskWaiter {
     pool_.last_yield_ = wait_began_;
     ++pool_.yielded_;
     --pool_.running_;
+    ++pool_.handovers_;
     pool_.long_running_ -= long_jobs_;
     pool_.fill_slots();
   }
@@ -74,7 +76,7 @@ class ReaderPool::Worker final : public DiskWaiter {
     pool_.time_waits();
     pool_.long_running_ += long_jobs_;
     pool_.wake_reserve();
-    pool_.slot_freed_.wait(lock, [this] { return pool_.running_ < pool_.slots_; });
+    pool_.await_slot(lock);
     --pool_.resuming_;
     --pool_.yielded_;
     ++pool_.running_;
@@ -241,6 +243,16 @@ void ReaderPool::retire(std::unique_lock<std::mutex>& lock) {
   fill_slots();
   lock.unlock();
   if (previous.joinable()) previous.join();
+}
+
+// Only one job goes on in each timeout, so that a stalled disk does not let all of them decode at once.
+void ReaderPool::await_slot(std::unique_lock<std::mutex>& lock) {
+  for (uint64_t seen = handovers_; !slot_freed_.wait_for(lock, limits_.slot_timeout, [this] { return running_ < slots_; });
+       seen = handovers_) {
+    if (handovers_ != seen) continue;
+    ++handovers_;
+    return;
+  }
 }
 
 // Wakes one thread for a queued job. That one calls this again when it takes the job.

@@ -5,6 +5,9 @@
 // (storage/files/read_scope.h), it lends its slot to another thread, so the disk decides how many reads are in flight:
 //
 //   queued ──▶ running ──▶ waiting for the disk ──▶ resuming: takes the next free slot ──▶ running
+//
+// A job that resumes may hold a lock, perhaps one of LevelDB's, for which all jobs in the slots are waiting. So if no slot is
+// given up for a while, one such job goes on without a slot. No order of locks can then make the pool deadlock.
 #pragma once
 
 #include <array>
@@ -34,6 +37,7 @@ struct DiskWaitLimits {
   size_t waits_max = 64;  // in each pool
   std::shared_ptr<os::MemoryBudget> memory = nullptr;  // waiting jobs draw on it until half is used; null: no bound
   std::chrono::milliseconds linger{5'000};  // the additional threads end when no job has waited for so long
+  std::chrono::milliseconds slot_timeout{50};  // if no slot is given up for so long, one job resumes without one
 };
 
 // Thread-safe. Jobs start in the order of a FairQueue. While all slots run other work, a reserve thread reads single items.
@@ -75,6 +79,7 @@ class ReaderPool {
   bool can_start_job() const { return jobs_.size() != 0 && running_ + resuming_ < slots_; }
   bool await_job(bool permanent, std::unique_lock<std::mutex>& lock);
   void retire(std::unique_lock<std::mutex>& lock);
+  void await_slot(std::unique_lock<std::mutex>& lock);
   void fill_slots();
   void time_waits();
   bool needs_reserve() const { return long_running_ >= slots_ && jobs_.size(model::WorkClass::kItem) != 0; }
@@ -96,10 +101,11 @@ class ReaderPool {
   std::condition_variable reserve_needed_;
   FairQueue jobs_;
   size_t idle_ = 0;          // threads without a job
-  size_t running_ = 0;       // jobs with a slot
+  size_t running_ = 0;       // jobs with a slot, and those that have resumed without one
   size_t yielded_ = 0;       // jobs that have lent theirs
   size_t resuming_ = 0;      // those of them that want it back
   size_t long_running_ = 0;  // running or resuming jobs of other classes than single items
+  uint64_t handovers_ = 0;   // how often a job has given up its slot, or has resumed without one
   os::WorkClock::time_point last_yield_;
   os::WaitTimer waits_;
   bool stopping_ = false;

@@ -21,7 +21,7 @@ class DiskWaiter {
   static DiskWaiter* current();
   // `held_bytes` is the memory that the job keeps meanwhile. A `required` wait gives way even beyond the bounds.
   virtual void begin_wait(uint64_t held_bytes, bool required) = 0;
-  // Blocks until the thread may run again.
+  // Blocks until the thread may run again, which does not depend on any other job's progress.
   virtual void end_wait() = 0;
   // Reports memory that the calling thread's job has used for rows.
   static void count_allocated(uint64_t bytes);
@@ -34,7 +34,7 @@ class DiskWaiter {
 
 enum class OnCacheMiss : uint8_t {
   kBlock,  // as outside any scope
-  kYield,  // tells the thread's DiskWaiter. REQUIRES: the thread holds no lock, which the one in its place might need
+  kYield,  // tells the thread's DiskWaiter. Under a lock that is safe but slow, since the jobs in its place may need the lock
   kFail,   // only for gets: an iterator would skip the block and go on
 };
 

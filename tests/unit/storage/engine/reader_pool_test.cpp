@@ -7,6 +7,7 @@
 #include <chrono>
 #include <future>
 #include <latch>
+#include <mutex>
 #include <thread>
 
 #include "storage/engine/side_by_side.h"
@@ -96,7 +97,7 @@ TEST(ReaderPool, ManyJobsWaitForTheDiskButOneRunsInEachSlot) {
   std::latch gate(kJobs);
   std::latch ended(kJobs);
   std::atomic<int> running{0};
-  ReaderPool pool(1, 100, no_observer(), {.linger = std::chrono::milliseconds(1)});
+  ReaderPool pool(1, 100, no_observer(), {.linger = std::chrono::milliseconds(1), .slot_timeout = std::chrono::hours(1)});
   const auto job = [&] {
     read_gated(gate);
     EXPECT_EQ(++running, 1);
@@ -109,6 +110,30 @@ TEST(ReaderPool, ManyJobsWaitForTheDiskButOneRunsInEachSlot) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (pool.threads() > 1 && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
   EXPECT_EQ(pool.threads(), 1U);
+}
+
+// The regression: the holder of a lock waited for ever for the slot of a job that waited for that lock.
+TEST(ReaderPool, AJobMayLendItsSlotWhileItHoldsALock) {
+  constexpr int kOthers = 3;
+  std::timed_mutex mutex;
+  std::latch gate(2);
+  std::atomic<int> locked{0};
+  ReaderPool pool(1);
+  ASSERT_TRUE(pool.try_submit([&] {
+    const std::lock_guard lock(mutex);
+    read_gated(gate);
+  }));
+  std::latch ended(kOthers);
+  for (int i = 0; i < kOthers; ++i) {
+    ASSERT_TRUE(pool.try_submit([&, i] {
+      if (i == 0) gate.count_down();
+      const std::unique_lock lock(mutex, std::chrono::system_clock::now() + std::chrono::seconds(60));
+      locked += lock.owns_lock() ? 1 : 0;
+      ended.count_down();
+    }));
+  }
+  ended.wait();
+  EXPECT_EQ(locked, kOthers);
 }
 
 TEST(ReaderPool, AnAdditionalThreadEndsAfterALargeJob) {
