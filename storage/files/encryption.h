@@ -3,7 +3,7 @@
 // changed.
 //
 // Tables, closed segments and closed change logs are copied, at a pace. The rest is replaced by its writer: a log or a segment as
-// it fills up, a MANIFEST at the next start. An old key is forgotten once no file has it.
+// it fills up, a MANIFEST when it is folded or at the next start. An old key is forgotten once no file has it.
 #pragma once
 
 #include <chrono>

@@ -18,6 +18,7 @@
 
 #include "model/assert.h"
 #include "storage/files/folder_access.h"
+#include "storage/files/manifest_writer.h"
 #include "storage/files/overwritten_file.h"
 #include "storage/files/read_file.h"
 #include "storage/files/read_scope.h"
@@ -366,6 +367,8 @@ leveldb::Status DatabaseEnv::NewWritableFile(const std::string& name, leveldb::W
   if (status.ok()) status = wrap(name, inner, zeros_ahead_, file);
   if (status.ok() && hooks_ != nullptr && is_log(name))
     *file = hooks_->log_created(name, std::unique_ptr<leveldb::WritableFile>(*file)).release();
+  if (status.ok() && is_manifest(std::string_view(name).substr(name.rfind('/') + 1)))
+    *file = new_manifest_writer(*this, files_, name, std::unique_ptr<leveldb::WritableFile>(*file)).release();
   return status;
 }
 

@@ -11,6 +11,7 @@
 // therefore written back as they grow, and whoever writes a table waits for each piece.
 //
 // A table gets a checksum of ours behind its end, over all of it (table_seal.h). It is read, never mapped (read_file.h).
+// The MANIFEST is kept short (manifest_writer.h).
 //
 // A log that is synced often is filled with zeros ahead of its writer, since a sync that makes a file longer also waits
 // for the file system's journal: half of the time of a small one. wal_format.h takes zeros up to a log's end for its end.
@@ -56,6 +57,8 @@ class FileSystem : public leveldb::EnvWrapper {
   virtual leveldb::Status overwrite_file(const std::string& name, leveldb::WritableFile** /*file*/) {
     return leveldb::Status::NotSupported(name);
   }
+  // Whether changes are still held back from the disk (env_staged.h). Until that ends, a file may not be opened again to append.
+  virtual bool is_staging() const { return false; }
   // Room left where `directory` lies, for those who refuse writes before the disk is full; UINT64_MAX where
   // nobody knows.
   virtual uint64_t free_bytes(const std::string& /*directory*/) const { return UINT64_MAX; }

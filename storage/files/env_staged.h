@@ -39,6 +39,7 @@ class StagedFiles final : public FileSystem {
   leveldb::Status truncate(const std::string& name, uint64_t size) override;
   void write_back(const std::string& name, uint64_t offset, uint64_t bytes, bool wait) override;
   [[nodiscard]] bool can_overwrite() const override { return committed_ && disk_.can_overwrite(); }
+  [[nodiscard]] bool is_staging() const override { return !committed_; }
   leveldb::Status overwrite_file(const std::string& name, leveldb::WritableFile** file) override;
   [[nodiscard]] uint64_t free_bytes(const std::string& directory) const override { return disk_.free_bytes(directory); }
 

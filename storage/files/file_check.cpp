@@ -7,6 +7,7 @@
 
 #include "leveldb/options.h"
 #include "leveldb/table.h"
+#include "storage/files/record_file.h"
 #include "storage/files/status.h"
 #include "storage/files/table_seal.h"
 #include "storage/files/wal_format.h"
@@ -98,13 +99,9 @@ std::optional<Error> check_table(leveldb::Env& files, const std::string& path, c
 }
 
 std::optional<Error> check_records(leveldb::Env& files, const std::string& path, const Pace& pace) {
-  std::string contents;
-  bool whole = false;
-  const leveldb::Status status =
-      read(files, path, pace, [&](std::string_view piece) { contents.append(piece); }, whole);
-  if (!status.ok()) return unreadable(status, path);
-  if (!whole) return std::nullopt;
-  const WalScan scan = scan_wal(contents, [](std::string_view) { return std::string(); });
+  RecordFileScan scan;
+  if (const leveldb::Status status = scan_record_file(files, path, {.pace = pace}, scan); !status.ok())
+    return unreadable(status, path);
   if (scan.clean()) return std::nullopt;
   return damaged("it is intact up to byte " + std::to_string(scan.good_end) + " (" + scan.problem + ")", path);
 }

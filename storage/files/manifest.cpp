@@ -28,11 +28,6 @@ Error unreadable_manifest_file(const leveldb::Status& status, const std::string&
   return error;
 }
 
-WalScan parse_manifest(std::string contents, ManifestState& state) {
-  while (mend_flipped_bit(contents, 0)) continue;
-  return scan_wal(contents, [&](std::string_view edit) { return take_manifest_edit(edit, state) ? "" : "not a version edit"; });
-}
-
 // The first number in a file's name.
 uint64_t number_in_name(std::string_view name) {
   name.remove_prefix(std::min(name.find_first_of("0123456789"), name.size()));
@@ -98,18 +93,35 @@ std::string numbered_file(uint64_t number, const char* suffix) {
   return std::string(digits.data()) + suffix;
 }
 
+leveldb::Status scan_manifest(leveldb::Env& files, const std::string& path, uint64_t corrected_bits_max, ManifestState& state,
+                              RecordFileScan& scan) {
+  const auto accept = [&state](std::string_view edit) { return take_manifest_edit(edit, state) ? "" : "not a version edit"; };
+  const auto is_edit = [](std::string_view record) {
+    ManifestState ignored;
+    return !record.empty() && take_manifest_edit(record, ignored);
+  };
+  return scan_record_file(files, path, {.accept = accept, .corrected_bits_max = corrected_bits_max, .plausible = is_edit}, scan);
+}
+
+std::string folded_manifest(const ManifestState& state) {
+  std::string contents;
+  frame_wal_record(0, encode_manifest_edit(state), contents);
+  return contents;
+}
+
 Result<ManifestState> read_manifest(leveldb::Env& files, const std::string& database) {
   std::string path = database + "/CURRENT";
   std::string contents;
   leveldb::Status status = leveldb::ReadFileToString(&files, path, &contents);
   if (status.ok() && !(is_manifest(contents) && contents.ends_with('\n'))) status = leveldb::Status::Corruption("no name");
+  ManifestState state;
+  RecordFileScan scan;
   if (status.ok()) {
     path = database + "/" + contents.substr(0, contents.size() - 1);
-    status = leveldb::ReadFileToString(&files, path, &contents);
+    status = scan_manifest(files, path, UINT64_MAX, state, scan);
   }
   if (!status.ok()) return Failure(unreadable_manifest_file(status, path));
-  ManifestState state;
-  if (parse_manifest(std::move(contents), state).records > 0) return state;
+  if (scan.records > 0) return state;
   return Failure(unreadable_manifest_file(leveldb::Status::Corruption("no edit"), path));
 }
 
@@ -122,10 +134,10 @@ Result<void> rebuild_manifest(FileSystem& files, const std::string& database, co
   if (found.highest == 0) return {};
   if (const auto current = read_manifest(files, database); !current) report(current.error());
   const std::string folder = database + "/";
-  std::string contents;
   ManifestState state;
-  const bool readable = leveldb::ReadFileToString(&files, folder + found.manifest, &contents).ok() && !contents.empty();
-  const bool whole = readable && parse_manifest(contents, state).clean();
+  RecordFileScan scan;
+  const bool readable = scan_manifest(files, folder + found.manifest, UINT64_MAX, state, scan).ok() && scan.bytes > 0;
+  const bool whole = readable && scan.clean();
   // One that was truncated between two edits names a log that is gone, and other tables than there are.
   const auto is_there = [&](const auto& table) { return found.tables.contains(table.first); };
   const bool same_tables = state.tables.size() == found.tables.size() && std::ranges::all_of(state.tables, is_there);
@@ -137,7 +149,7 @@ Result<void> rebuild_manifest(FileSystem& files, const std::string& database, co
     return write_durably(files, folder + "CURRENT", found.manifest + "\n");
   }
   if (readable) report({ErrorCode::kCorruption, "The MANIFEST does not describe the database's files", folder + found.manifest});
-  state = {found.logs.empty() ? 0 : *found.logs.begin(), kSequenceAboveAll, {}};
+  state = {found.logs.empty() ? 0 : *found.logs.begin(), kSequenceAboveAll, {}, found.highest + 2};
   for (const uint64_t number : found.tables) {
     const std::string path = folder + numbered_file(number, ".ldb");
     if (auto table = describe_table(files, path)) {
@@ -147,9 +159,7 @@ Result<void> rebuild_manifest(FileSystem& files, const std::string& database, co
     }
   }
   const std::string name = "MANIFEST-" + numbered_file(found.highest + 1, "");
-  contents.clear();
-  frame_wal_record(0, encode_manifest_edit(state, found.highest + 2), contents);
-  if (auto written = write_durably(files, folder + name, contents); !written) return written;
+  if (auto written = write_durably(files, folder + name, folded_manifest(state)); !written) return written;
   return write_durably(files, folder + "CURRENT", name + "\n");
 }
 

@@ -1,5 +1,5 @@
-// The MANIFEST of a LevelDB, read and written without LevelDB: for the scrub, which looks for missing files, and for the salvage
-// of a damaged database. Private to storage/. Blocks on the disk; any thread.
+// The MANIFEST of a LevelDB, read and written without LevelDB: to keep it short, for the scrub, which looks for missing files,
+// and for the salvage of a damaged database. Private to storage/. Blocks on the disk; any thread.
 #pragma once
 
 #include <cstdint>
@@ -7,12 +7,26 @@
 
 #include "storage/files/env.h"
 #include "storage/files/error.h"
+#include "storage/files/record_file.h"
 #include "storage/files/wal_format.h"
 
 namespace stator::storage {
 
 // "000012" and the suffix, as LevelDB names tables and logs.
 std::string numbered_file(uint64_t number, const char* suffix);
+
+// Adds the edits of the file to `state`, up to the first bad one. The memory grows only with the tables that exist at one time.
+leveldb::Status scan_manifest(leveldb::Env& files, const std::string& path, uint64_t corrected_bits_max, ManifestState& state,
+                              RecordFileScan& scan);
+
+// The contents of a MANIFEST that has the whole state in one record. LevelDB would take a file that was cut between several
+// records for a database with fewer tables, and remove the others.
+std::string folded_manifest(const ManifestState& state);
+// Folding only after the size has doubled keeps its cost proportional to the edits.
+inline bool is_manifest_worth_folding(uint64_t bytes, uint64_t folded_bytes) {
+  constexpr uint64_t kBytesMin = uint64_t{1} << 20U;
+  return bytes >= kBytesMin && bytes >= 2 * folded_bytes;
+}
 
 // What the MANIFEST that CURRENT names says, up to its last whole edit. kCorruption if either file is missing or unreadable.
 Result<ManifestState> read_manifest(leveldb::Env& files, const std::string& database);

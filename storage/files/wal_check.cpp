@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "model/text.h"
+#include "storage/files/manifest.h"
 #include "storage/files/status.h"
 #include "storage/files/wal_format.h"
 
@@ -120,15 +121,16 @@ class WalCheck {
     }
     if (status.ok()) status = files_.RenameFile(temporary, path_ + "/" + file);
     if (status.ok()) status = files_.sync_directory(path_);
-    if (!status.ok()) return io(status, "Cannot cut the torn end of a log", file);
+    if (!status.ok()) return io(status, "Cannot write a file of the database again", file);
     report_.cut_bytes += contents.size() - size;
     return {};
   }
 
+  void add_detail(const std::string& text) { report_.detail += (report_.detail.empty() ? "" : "; ") + text; }
+
   void note(const std::string& file, const WalScan& scan, size_t size) {
-    if (!report_.detail.empty()) report_.detail += "; ";
-    report_.detail += file + " is intact up to byte " + std::to_string(scan.good_end) + " of " +
-                      std::to_string(size) + " (" + scan.problem + ")";
+    add_detail(file + " is intact up to byte " + std::to_string(scan.good_end) + " of " + std::to_string(size) + " (" +
+               scan.problem + ")");
   }
 
   // Puts a flipped bit of a log right, where `look` finds all of it good then.
@@ -165,30 +167,20 @@ class WalCheck {
     auto name = manifest_name();
     if (!name) return Failure(std::move(name.error()));
     const std::string& file = *name;
-    auto contents = read(file);
-    if (!contents) return Failure(std::move(contents.error()));
-    const auto look = [this](std::string_view manifest) {
-      manifest_ = {};
-      return scan_wal(manifest, [this](std::string_view edit) {
-        return take_manifest_edit(edit, manifest_) ? std::string() : std::string("not a version edit");
-      });
-    };
-    WalScan scan = look(*contents);
-    if (scan.clean()) return {};
-    auto mended = mend(file, *contents, scan, look);
-    if (!mended) return Failure(std::move(mended.error()));
-    if (*mended) return {};
-    scan = look(*contents);
-    note(file, scan, contents->size());
-    // The first edit is synced before CURRENT names the file; each one before its consequences.
-    const auto is_edit = [](std::string_view record) {
-      ManifestState ignored;
-      return !record.empty() && take_manifest_edit(record, ignored);
-    };
-    if (scan.records == 0 || whole_record_behind(*contents, scan.good_end, is_edit)) {
-      return damage(file, "The MANIFEST is damaged: " + report_.detail);
-    }
-    return cut(file, *contents, scan.good_end);
+    RecordFileScan scan;
+    if (const leveldb::Status status = scan_manifest(files_, path_ + "/" + file, 1, manifest_, scan); !status.ok())
+      return unreadable(status, file);
+    if (scan.corrected_bits != 0) add_detail("a flipped bit in " + file + " was corrected");
+    if (!scan.clean()) note(file, scan, scan.bytes);
+    // The edits up to the first that numbers files are synced before CURRENT names the file; each one before its consequences.
+    if (manifest_.next_file == 0 || scan.has_later_record)
+      return damage(file, "The MANIFEST is damaged: " + (scan.clean() ? "it ends too early" : report_.detail));
+    report_.mended_bits += scan.corrected_bits;
+    if (!scan.clean()) report_.cut_bytes += scan.bytes - scan.good_end;
+    // LevelDB's recovery keeps every table in memory that the file has ever named, and earlier releases let it grow without bound.
+    const std::string folded = folded_manifest(manifest_);
+    if (scan.clean() && scan.corrected_bits == 0 && !is_manifest_worth_folding(scan.bytes, folded.size())) return {};
+    return cut(file, folded, folded.size());
   }
 
   Result<void> check_logs() {

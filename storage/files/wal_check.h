@@ -11,7 +11,8 @@
 //                    the newest log is cut where nothing whole follows the tear; the rest is rot:
 //                    kLogDamaged.
 //
-// The MANIFEST itself is synced record by record as well, so its torn tail is cut by the second rule.
+// The MANIFEST itself is synced record by record as well, so its torn tail is cut by the second rule. One that is much longer than
+// the state that it describes is replaced with that state.
 //
 // A flipped bit is no tear, and is put right before either rule is asked: the records' checksums say which it was
 // (wal_format.h). Otherwise one in the last record, which nothing follows, would pass for a tear, and what it held was

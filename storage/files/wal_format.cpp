@@ -50,6 +50,8 @@ size_t skip_padding(size_t at) {
   return left < kWalHeader ? at + left : at;
 }
 
+constexpr const char* kEndsWithinRecord = "the file ends within a record";
+
 // The logical record whose first fragment is at `at`. `scratch` holds it where it is in pieces.
 struct Logical {
   std::string_view payload;
@@ -68,7 +70,7 @@ std::optional<Logical> logical_at(std::string_view log, size_t at, std::string& 
   size_t next = skip_padding(first->end);
   while (true) {
     if (next >= log.size()) {
-      if (problem) *problem = "a record without its end";
+      if (problem) *problem = kEndsWithinRecord;
       return std::nullopt;
     }
     const auto fragment = physical_at(log, next, problem);
@@ -83,10 +85,10 @@ std::optional<Logical> logical_at(std::string_view log, size_t at, std::string& 
   }
 }
 
-bool take_bytes(std::string_view& in, std::string* bytes = nullptr) {
+bool take_bytes(std::string_view& in, std::string& bytes) {
   uint64_t size = 0;
   if (!take_varint(in, size) || size > in.size()) return false;
-  if (bytes != nullptr) bytes->assign(in.substr(0, size));
+  bytes.assign(in.substr(0, size));
   in.remove_prefix(size);
   return true;
 }
@@ -124,8 +126,9 @@ bool is_manifest(std::string_view name) {
   return name.starts_with("MANIFEST-") && !name.ends_with(kTemporaryFile);
 }
 
-WalScan scan_wal(std::string_view log, const std::function<std::string(std::string_view)>& accept) {
+WalScan scan_wal(std::string_view log, const std::function<std::string(std::string_view)>& accept, size_t from) {
   WalScan scan;
+  scan.good_end = from;
   std::string scratch;
   while (true) {
     const size_t at = skip_padding(scan.good_end);
@@ -136,6 +139,7 @@ WalScan scan_wal(std::string_view log, const std::function<std::string(std::stri
     const auto record = logical_at(log, at, scratch, &scan.problem);
     if (!record) {
       if (log.find_first_not_of('\0', scan.good_end) == std::string_view::npos) scan.problem.clear();
+      scan.unfinished = scan.problem == kEndsWithinRecord;
       return scan;
     }
     scan.problem = accept(record->payload);
@@ -241,14 +245,14 @@ std::optional<WalBatch> parse_wal_batch(std::string_view payload) {
 }
 
 bool take_manifest_edit(std::string_view edit, ManifestState& state) {
-  ManifestState seen{state.log_number, state.last_sequence};
+  ManifestState seen{state.log_number, state.last_sequence, {}, state.next_file, state.previous_log};
   std::vector<uint64_t> deleted;
-  uint64_t tag = 0, number = 0;
+  uint64_t tag = 0, level = 0, number = 0;
   while (!edit.empty()) {
     if (!take_varint(edit, tag)) return false;
     switch (tag) {
       case kComparator:
-        if (!take_bytes(edit)) return false;
+        if (!take_bytes(edit, seen.comparator)) return false;
         break;
       case kLogNumber:
         if (!take_varint(edit, seen.log_number)) return false;
@@ -257,21 +261,23 @@ bool take_manifest_edit(std::string_view edit, ManifestState& state) {
         if (!take_varint(edit, seen.last_sequence)) return false;
         break;
       case kNextFile:
+        if (!take_varint(edit, seen.next_file)) return false;
+        break;
       case kPreviousLog:
-        if (!take_varint(edit, number)) return false;
+        if (!take_varint(edit, seen.previous_log)) return false;
         break;
-      case kCompactPointer:  // level, key
-        if (!take_varint(edit, number) || !take_bytes(edit)) return false;
+      case kCompactPointer:
+        if (!take_varint(edit, level) || !take_bytes(edit, seen.compact_pointers[level])) return false;
         break;
-      case kDeletedFile:  // level, number
-        if (!take_varint(edit, number) || !take_varint(edit, number)) return false;
+      case kDeletedFile:
+        if (!take_varint(edit, level) || !take_varint(edit, number)) return false;
         deleted.push_back(number);
         break;
-      case kNewFile: {  // level, number, size, smallest, largest
-        if (!take_varint(edit, number) || !take_varint(edit, number)) return false;
+      case kNewFile: {
+        if (!take_varint(edit, level) || !take_varint(edit, number)) return false;
         ManifestTable& table = seen.tables[number];
-        if (!take_varint(edit, table.bytes) || !take_bytes(edit, &table.smallest) || !take_bytes(edit, &table.largest))
-          return false;
+        table.level = level;
+        if (!take_varint(edit, table.bytes) || !take_bytes(edit, table.smallest) || !take_bytes(edit, table.largest)) return false;
         break;
       }
       default:
@@ -280,20 +286,33 @@ bool take_manifest_edit(std::string_view edit, ManifestState& state) {
   }
   state.log_number = seen.log_number;
   state.last_sequence = seen.last_sequence;
+  state.next_file = seen.next_file;
+  state.previous_log = seen.previous_log;
+  if (!seen.comparator.empty()) state.comparator = std::move(seen.comparator);
+  for (auto& [of_level, key] : seen.compact_pointers) state.compact_pointers[of_level] = std::move(key);
   // In this order, because a table that moves to another level is both deleted and new.
   for (const uint64_t table : deleted) state.tables.erase(table);
   state.tables.merge(seen.tables);
   return true;
 }
 
-std::string encode_manifest_edit(const ManifestState& state, uint64_t next_file) {
+std::string encode_manifest_edit(const ManifestState& state) {
   std::string edit;
   const auto append = [&edit](std::initializer_list<uint64_t> numbers) {
     for (const uint64_t number : numbers) append_varint(edit, number);
   };
-  append({kLogNumber, state.log_number, kNextFile, next_file, kLastSequence, state.last_sequence});
+  if (!state.comparator.empty()) {
+    append({kComparator, state.comparator.size()});
+    edit += state.comparator;
+  }
+  append({kLogNumber, state.log_number, kPreviousLog, state.previous_log});
+  append({kNextFile, state.next_file, kLastSequence, state.last_sequence});
+  for (const auto& [level, key] : state.compact_pointers) {
+    append({kCompactPointer, level, key.size()});
+    edit += key;
+  }
   for (const auto& [number, table] : state.tables) {
-    append({kNewFile, 0, number, table.bytes, table.smallest.size()});
+    append({kNewFile, table.level, number, table.bytes, table.smallest.size()});
     edit += table.smallest;
     append({table.largest.size()});
     edit += table.largest;

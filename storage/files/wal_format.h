@@ -43,12 +43,13 @@ struct WalScan {
   size_t good_end = 0;   // behind the last good logical record
   uint64_t records = 0;  // good ones
   std::string problem;   // what is wrong at good_end; empty where the whole log is good
+  bool unfinished = false;  // the problem is that the log ends between two fragments of a record
   bool clean() const { return problem.empty(); }
 };
 // Reads logical records in order until one is bad, nothing but zeros follows (a log is filled ahead of its writer, env.h),
 // or `accept` answers with a problem of its own (empty:
-// good).
-WalScan scan_wal(std::string_view log, const std::function<std::string(std::string_view record)>& accept);
+// good). It begins at `from`, which is 0 or the end of a record.
+WalScan scan_wal(std::string_view log, const std::function<std::string(std::string_view record)>& accept, size_t from = 0);
 
 // Whether a whole logical record lies anywhere at or behind `from`, aligned with nothing, that `plausible`
 // takes for one of this log (a torn record may hold bytes of a client that look like a record).
@@ -85,16 +86,21 @@ struct ManifestTable {
   uint64_t bytes = 0;
   std::string smallest;  // LevelDB's internal keys
   std::string largest;
+  uint64_t level = 0;
 };
 // What a MANIFEST says, summed over its edits.
 struct ManifestState {
   uint64_t log_number = 0;  // logs from this one on are needed; 0: none was named yet
   uint64_t last_sequence = 0;
   std::map<uint64_t, ManifestTable> tables = {};  // by number
+  uint64_t next_file = 0;  // 0: none was named yet
+  uint64_t previous_log = 0;
+  std::string comparator = {};
+  std::map<uint64_t, std::string> compact_pointers = {};  // by level: the key after which its next compaction begins
 };
 // Applies one edit; false, with nothing changed, where it is no edit.
 bool take_manifest_edit(std::string_view edit, ManifestState& state);
-// One edit that describes a whole database, with all tables at level 0.
-std::string encode_manifest_edit(const ManifestState& state, uint64_t next_file);
+// One edit that describes a whole database.
+std::string encode_manifest_edit(const ManifestState& state);
 
 }  // namespace stator::storage

@@ -37,7 +37,7 @@ void read_fuzzed_changes(FileSystem& files, std::string_view input) {
 void salvage_fuzzed_table(FileSystem& files, std::string_view input) {
   std::string manifest;
   const uint64_t bytes = std::max<size_t>(input.size(), 100);
-  frame_wal_record(0, encode_manifest_edit({0, 0, {{5, {bytes, "a12345678", "z12345678"}}}}, 6), manifest);
+  frame_wal_record(0, encode_manifest_edit({0, 0, {{5, {bytes, "a12345678", "z12345678"}}}, 6}), manifest);
   (void)write_durably(files, "/db/MANIFEST-000002", manifest);
   (void)write_durably(files, "/db/000005.ldb", std::string(input));
   AcceptsAllLosses policy;

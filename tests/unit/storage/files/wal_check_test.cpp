@@ -4,6 +4,7 @@
 #include "storage/files/wal_check.h"
 
 #include "storage/files/crc32c.h"
+#include "storage/files/manifest.h"
 #include "storage/files/wal_format.h"
 #include "tests/unit/storage/fixtures.h"
 
@@ -251,15 +252,17 @@ TEST_F(WalCheckTest, CutsATornManifestAndPutsFlippedBitsRight) {
   current.pop_back();
   const std::string manifest = "/db/" + current;
   const std::string whole = files_.contents(manifest);
+  const std::string folded = folded_manifest(read_manifest(files_, "/db").value());
   files_.overwrite(manifest, whole + std::string("torn", 4));
   auto report = check_write_ahead_logs(files_, "/db", WalPolicy::kTornTailOnly);
   ASSERT_OK(report);
   EXPECT_EQ(4U, report->cut_bytes);
-  EXPECT_EQ(whole, files_.contents(manifest));
+  EXPECT_EQ(folded, files_.contents(manifest));
   for (size_t at = 0; at < whole.size(); ++at) {
+    files_.overwrite(manifest, whole);
     flip(manifest, at);
     ASSERT_OK(check_write_ahead_logs(files_, "/db", WalPolicy::kTornTailOnly));
-    ASSERT_EQ(whole, files_.contents(manifest)) << at;
+    ASSERT_EQ(folded, files_.contents(manifest)) << at;
   }
   garble(manifest, 20);
   EXPECT_CODE(ErrorCode::kLogDamaged, check_write_ahead_logs(files_, "/db", WalPolicy::kTornTailOnly));
