@@ -1,6 +1,7 @@
 // Where everything lies in the two databases of a store. Integers in keys are big-endian, so that they sort.
 //
 //   items/   space u64 | kind u8 | key                        a row of a space (model/row_kind.h)
+//            space u64 | 0 or FF u8                           a fence around many deleted rows (item_store_deletion.cpp)
 //            0 u64 | 1 u8 | partition u64                     the state of a partition (partition_state.h)
 //            0 u64 | 2 u8 | space u64                         a space that is in use or yet to be deleted, and its garbage
 //            0 u64 | 3 u8                                     the next free space number

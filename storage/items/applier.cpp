@@ -1,4 +1,4 @@
-// The applier's thread (applier.h). It applies what waits, syncs where that is due, and deletes what was dropped.
+// The applier's thread (applier.h). It applies what waits and syncs where that is due. Another one deletes what was dropped.
 #include "storage/items/applier.h"
 
 #include <algorithm>
@@ -150,7 +150,9 @@ void Applier::stop() {
   }
   changed_.notify_all();
   small_may_pass_.notify_all();
+  rows_dropped_.notify_all();
   if (small_thread_.joinable()) small_thread_.join();
+  if (deleting_thread_.joinable()) deleting_thread_.join();
   if (thread_.joinable()) thread_.join();
   compactor_.stop();
 }
@@ -251,8 +253,8 @@ void Applier::run() {
                           (unsynced_bytes_ >= limits_.sync_every_bytes && !failed_));
       };
       const auto writes_back = [this] { return !failed_ && items_.wants_write_back(); };
-      const auto pause = !failed_ && items_.has_dropped_rows() ? limits_.delete_pause : kWriteBackPause;
-      const bool woken = changed_.wait_for(lock, pause, [&] { return wanted() || writes_back(); });
+      wake_for_deletions();
+      const bool woken = changed_.wait_for(lock, kWriteBackPause, [&] { return wanted() || writes_back(); });
       if (writes_back() || (!woken && !failed_ && items_.has_applied_rows())) {
         on_disk_ = true;
         wake_for_small_batches();
@@ -261,7 +263,7 @@ void Applier::run() {
         lock.lock();
         on_disk_ = false;
       }
-      const bool is_due = std::chrono::steady_clock::now() >= looked_at + pause && !lent_ && !failed_;
+      const bool is_due = std::chrono::steady_clock::now() >= looked_at + kWriteBackPause && !lent_ && !failed_;
       if (!wanted() && !is_due) continue;
       looked_at = std::chrono::steady_clock::now();
       busy_ = true;
@@ -276,7 +278,6 @@ void Applier::run() {
       apply(taken);
     }
     if (taken.sync) sync(taken);
-    if (!stopping) delete_some();
     run_room_callbacks();
     std::lock_guard lock(mutex_);
     busy_ = on_disk_ = false;
@@ -375,18 +376,34 @@ void Applier::throttle() {
   observer_.items_throttled(seconds_since(begin));
 }
 
+void Applier::wake_for_deletions() {
+  if (stopping_ || failed_ || !items_.has_dropped_rows()) return;
+  if (!deleting_thread_.joinable()) deleting_thread_ = std::thread([this] { run_deletions(); });
+  rows_dropped_.notify_one();
+}
+
+void Applier::run_deletions() {
+  name_this_thread("deleter");
+  std::unique_lock lock(mutex_);
+  while (true) {
+    rows_dropped_.wait(lock, [this] { return stopping_ || (!failed_ && items_.has_dropped_rows()); });
+    if (rows_dropped_.wait_for(lock, limits_.delete_pause, [this] { return stopping_; })) return;
+    lock.unlock();
+    delete_some();
+    lock.lock();
+  }
+}
+
 void Applier::delete_some() {
-  using Clock = std::chrono::steady_clock;
-  if (Clock::now() < deleted_at_ + limits_.delete_pause) return;
-  if (failure() || !items_.has_dropped_rows()) return;
   if (!compactor_.is_short_of_space()) {
     if (deletions_.pause().count() != 0) return;
     deletions_.spend(2 * os::units_to_read(limits_.delete_rows, 0));  // each row is read, and only its key is written
   }
   auto more = items_.delete_dropped_rows(limits_.delete_rows);
-  deleted_at_ = Clock::now();
-  if (!more) return fail(more.error());
-  if (!*more) compactor_.wake();
+  if (more && !*more) compactor_.wake();
+  if (more) return;
+  fail(more.error());
+  run_room_callbacks();
 }
 
 void Applier::run_room_callbacks() {

@@ -1,7 +1,7 @@
 // Applier: applies to items/, on a thread of its own, or, where that has nothing to do, on the thread that has something to
 // apply (two wake-ups less for a small batch). Its thread writes back to LevelDB what was applied, holds back by level-0 files
 // before LevelDB would stop, syncs now and then so that logs can be cut and what is too old
-// forgotten, and deletes dropped spaces within the budget of background work.
+// forgotten. Another thread deletes dropped spaces within the budget of background work, because its reads may take long.
 //
 // While that thread waits for the disk, a second one applies the small batches in the queue, past the large ones of other tables.
 #pragma once
@@ -112,6 +112,8 @@ class Applier {
   void write_back();
   void throttle();
   void update_pace();
+  void wake_for_deletions();  // by mutex_
+  void run_deletions();
   void delete_some();
   void run_room_callbacks();
   void fail(const Error& error);
@@ -125,6 +127,7 @@ class Applier {
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::condition_variable small_may_pass_;
+  std::condition_variable rows_dropped_;
   std::deque<Waiting> waiting_;                          // by mutex_
   size_t waiting_bytes_ = 0;                             // by mutex_
   uint64_t accepted_ = 0;                                // by mutex_: batches, ever
@@ -139,12 +142,12 @@ class Applier {
   bool busy_ = false;                                    // by mutex_: the thread has taken something
   bool on_disk_ = false;                                 // by mutex_: the thread writes back or syncs
   bool lent_ = false;                                    // by mutex_: a caller or the second thread applies
-  os::Pacer deletions_{limits_.budget, os::BackgroundClass::kDeletion};  // the thread's
-  std::chrono::steady_clock::time_point deleted_at_{};   // the thread's: when rows were deleted last
+  os::Pacer deletions_{limits_.budget, os::BackgroundClass::kDeletion};  // deleting_thread_'s
   WritePacer pacer_;                                     // by mutex_
   os::WaitTimer waits_;                                  // by mutex_
   Compactor compactor_;
   std::thread small_thread_;  // by mutex_ until stopping_; starts on demand
+  std::thread deleting_thread_;  // the same
   std::thread thread_;
 };
 

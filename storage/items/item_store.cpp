@@ -95,7 +95,8 @@ Result<void> ItemStore::load() {
     } else if (kind == StoreRowKind::kSpace && key.size() == kRowKeyPrefix + 8) {
       const SpaceId space(read_u64_be(key.data() + kRowKeyPrefix));
       references_[space] = 0;
-      if (rows->value().size() == 8) garbage_[space] = read_u64_be(rows->value().data());
+      if (rows->value().size() >= 8) garbage_[space] = read_u64_be(rows->value().data());
+      load_deletion_position(space, view(rows->value()));
     } else if (kind == StoreRowKind::kNextSpace && rows->value().size() == 8) {
       next_space_ = read_u64_be(rows->value().data());
     } else if (key != write_mark_key()) {

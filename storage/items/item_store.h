@@ -134,9 +134,10 @@ class ItemStore {
 
   // Deletes up to `rows_max` rows that nobody uses any more: of whole spaces, and where one half of a split has left the space
   // of the other (what belongs to items; the rest is little, and goes with the space). True while there is more to do. Paced by
-  // the caller (the applier, when idle), since a burst of deletions slows every reader. Where a read fails the space is passed
+  // the caller (one thread of the applier), since a burst of deletions slows every reader. Where a read fails the space is passed
   // over until the next start; an error says that the engine has failed.
-  // One call takes several such steps if the spaces are small, or if very many of them wait.
+  // One call takes several such steps if the spaces are small, or if very many of them wait. It holds no lock while it reads, and
+  // after a restart it goes on where it was.
   Result<bool> delete_dropped_rows(size_t rows_max);
   bool has_dropped_rows() const;
   // Spaces that were used and hold no rows any more, as ranges [first, second) of their numbers.
@@ -194,8 +195,19 @@ class ItemStore {
   void count(SpaceId space, int change);
   void drop_strays(SpaceId space);  // requires mutex_
   // item_store_deletion.cpp
-  Result<bool> delete_space(SpaceId space, bool items_only, size_t rows_max);
-  Result<bool> delete_strays(SpaceId space, size_t rows_max);
+  struct Dropped;
+  // How far the deletion in one space has come.
+  struct DeletionPosition {
+    uint32_t scope = 0;  // a checksum of which rows are deleted. The position means nothing for other rows
+    uint8_t stripe = 0;  // only if the whole space is dropped
+    std::string key;     // the next one. Empty: at the beginning, or at the end
+  };
+  struct DeletionStep;
+  void load_deletion_position(SpaceId space, std::string_view saved);
+  Result<bool> delete_some(const Dropped& dropped, size_t rows_max);
+  Result<void> find_in_space(const Dropped& dropped, size_t rows_max, DeletionStep& step) const;
+  Result<void> find_strays(SpaceId space, size_t rows_max, DeletionStep& step) const;
+  Result<void> write_deletions(const Dropped& dropped, DeletionStep& step);
   Result<std::vector<model::KeyRange>> unused_ranges(SpaceId space) const;
   // item_store_garbage.cpp. All require mutex_, and the first two write_mutex_ as well.
   void count_garbage(const Changes& changes, const ApplyBatch& batch, std::vector<AppliedRows::Row>& rows);
@@ -224,10 +236,9 @@ class ItemStore {
   // By mutex_: the spaces that may be of a deleted table, and whether the last check found their items unused.
   std::unordered_map<SpaceId, bool> schemas_to_check_;
   std::deque<Dropped> dropped_;  // by mutex_: to be deleted, in this order
-  std::string resume_;       // by write_mutex_: where in dropped_.front() deletion goes on
-  size_t resume_stripe_ = 0;  // by write_mutex_: and in which stripe, where it is `whole`
-  std::vector<model::KeyRange> unused_;     // by write_mutex_: of it, where it is not `whole`
-  std::vector<model::KeyRange> scattered_;  // by write_mutex_: of the kinds that are not in the order of items
+  // These two belong to the thread that calls delete_dropped_rows().
+  std::unordered_map<SpaceId, DeletionPosition> deletion_positions_;
+  uint64_t deleted_bytes_ = 0;  // of dropped_.front(), since the start of the process
   bool unsynced_ = false;    // by write_mutex_: something was written since the last sync
   uint64_t next_space_ = 1;  // by write_mutex_
 };

@@ -1,10 +1,15 @@
 // Rows that nobody uses any more, a few at a time (item_store.h).
+//
+// LevelDB's iterators pass over deleted rows one by one, which takes minutes in a large table. So the rows are looked for without
+// a lock, the position is saved with each batch, and rows at both ends of a large space stop the iterators of its neighbours.
 #include <algorithm>
+#include <array>
 #include <ranges>
 
 #include "model/key.h"
 #include "model/row_range.h"
 #include "storage/items/item_store.h"
+#include "storage/files/crc32c.h"
 #include "storage/files/slice.h"
 #include "storage/items/record_iterator.h"
 
@@ -15,6 +20,9 @@ namespace {
 // space, and also within a space while very many others wait.
 constexpr int kDeletionStepsMax = 32;
 constexpr size_t kDroppedSpacesBehind = 64;
+// Fences stay for ever, so a space gets them only once so many of its bytes are deleted.
+constexpr uint64_t kFencedBytesMin = 4 * 1024 * 1024;
+constexpr size_t kSavedPositionHeader = 17;  // garbage u64, scope u64, stripe u8
 
 bool is_of_items(const model::RowKindTraits& traits) {
   return traits.owner == model::RowOwner::kItem || traits.owner == model::RowOwner::kExpiry;
@@ -27,7 +35,34 @@ bool goes_with_deleted_items(std::string_view key) {
   return traits != nullptr && is_of_items(*traits) && traits->kind != RowKind::kLock && traits->kind != RowKind::kTransaction;
 }
 
+// No kind of row has these numbers, so nothing reads a fence.
+std::array<std::string, 2> fences_of(SpaceId space) { return {space_prefix(space) + '\0', space_prefix(space) + '\xff'}; }
+
+uint32_t deletion_scope(bool whole, bool items_only, const std::vector<model::KeyRange>& unused) {
+  std::string text{whole, items_only};
+  for (const model::KeyRange& range : unused) {
+    for (const std::string& key : {range.from, range.to}) {
+      append_u64_be(text, key.size());
+      text += key;
+    }
+  }
+  return crc32c(text);
+}
+
 }  // namespace
+
+struct ItemStore::DeletionStep {
+  StripedBatch batch;
+  std::vector<model::KeyRange> unused = {};  // of a space that is still in use
+  DeletionPosition position = {};            // first before the batch, then after it
+  uint64_t bytes = 0;                        // of the rows in the batch
+};
+
+void ItemStore::load_deletion_position(SpaceId space, std::string_view saved) {
+  if (saved.size() <= kSavedPositionHeader) return;
+  deletion_positions_[space] = {static_cast<uint32_t>(read_u64_be(saved.data() + 8)), static_cast<uint8_t>(saved[16]),
+                                std::string(saved.substr(kSavedPositionHeader))};
+}
 
 bool ItemStore::has_dropped_rows() const {
   std::lock_guard lock(mutex_);
@@ -35,7 +70,6 @@ bool ItemStore::has_dropped_rows() const {
 }
 
 Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
-  std::lock_guard writing(write_mutex_);
   for (int step = 0; step < kDeletionStepsMax; ++step) {
     Dropped dropped;
     bool is_behind = false;
@@ -45,18 +79,12 @@ Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
       dropped = dropped_.front();
       is_behind = dropped_.size() > kDroppedSpacesBehind;
     }
-    // Rows that were applied before the space was dropped, and would come back behind the deletion.
-    if (auto written = write_back(); !written) return Failure(std::move(written.error()));
-    auto more =
-        dropped.whole ? delete_space(dropped.space, dropped.items_only, rows_max) : delete_strays(dropped.space, rows_max);
+    auto more = delete_some(dropped, rows_max);
     if (more && *more && is_behind) continue;
     if (more && *more) return true;
     if (auto failed = engine_->failure()) return Failure(std::move(*failed));
-    if (!more) {
-      first().tell_rows_kept(more.error());
-      resume_.clear();
-      resume_stripe_ = 0;
-    }
+    if (!more) first().tell_rows_kept(more.error());
+    deleted_bytes_ = 0;
     std::lock_guard lock(mutex_);
     dropped_.pop_front();
     if (dropped.whole && !dropped.items_only) {
@@ -84,38 +112,86 @@ std::vector<std::pair<SpaceId, SpaceId>> ItemStore::empty_spaces() const {
   return empty;
 }
 
-// From where the last call ended: a seek across deleted rows takes half a second a million.
-Result<bool> ItemStore::delete_space(SpaceId space, bool items_only, size_t rows_max) {
-  const std::string prefix = space_prefix(space);
-  StripedBatch batch(engine_->stripes());
-  size_t looked_at = 0, deleted = 0, stripe = resume_stripe_;
-  std::string next = resume_;
-  for (; stripe < engine_->stripes(); ++stripe, next.clear()) {
-    const auto rows = engine_->stripe(stripe).iterate(nullptr, false);
-    const auto is_in_space = [&] { return rows->Valid() && view(rows->key()).starts_with(prefix); };
-    for (rows->Seek(next.empty() ? prefix : next); looked_at < rows_max && is_in_space(); rows->Next(), ++looked_at) {
-      if (items_only && !goes_with_deleted_items(view(rows->key()))) continue;
-      batch.remove(view(rows->key()));
-      ++deleted;
+Result<bool> ItemStore::delete_some(const Dropped& dropped, size_t rows_max) {
+  DeletionStep step{StripedBatch(engine_->stripes())};
+  const auto unused_now = [&] { return dropped.whole ? std::vector<model::KeyRange>() : unused_ranges(dropped.space); };
+  {
+    const std::lock_guard writing(write_mutex_);
+    auto unused = unused_now();
+    if (!unused) return Failure(std::move(unused.error()));
+    step.unused = std::move(*unused);
+  }
+  // Rows that were applied before the space was dropped, and would come back behind the deletion.
+  if (auto written = write_back(); !written) return Failure(std::move(written.error()));
+  step.position.scope = deletion_scope(dropped.whole, dropped.items_only, step.unused);
+  const auto saved = deletion_positions_.find(dropped.space);
+  const bool resumes = saved != deletion_positions_.end() && saved->second.scope == step.position.scope;
+  if (resumes) step.position = saved->second;
+  auto found = dropped.whole ? find_in_space(dropped, rows_max, step) : find_strays(dropped.space, rows_max, step);
+  if (!found) return Failure(std::move(found.error()));
+  const bool more = !step.position.key.empty();
+  if (step.bytes == 0 && !more && !resumes && (!dropped.whole || dropped.items_only)) return false;
+
+  const std::lock_guard writing(write_mutex_);
+  auto unused = unused_now();
+  if (!unused) return Failure(std::move(unused.error()));
+  if (*unused != step.unused) return true;  // The partitions of the space have changed meanwhile.
+  if (auto written = write_deletions(dropped, step); !written) return Failure(std::move(written.error()));
+  deletion_positions_.erase(dropped.space);
+  if (more) deletion_positions_.emplace(dropped.space, std::move(step.position));
+  return more;
+}
+
+// Requires write_mutex_.
+Result<void> ItemStore::write_deletions(const Dropped& dropped, DeletionStep& step) {
+  const SpaceId space = dropped.space;
+  const bool had_fences = deleted_bytes_ >= kFencedBytesMin;
+  deleted_bytes_ += step.bytes;
+  if (!had_fences && deleted_bytes_ >= kFencedBytesMin) {
+    for (size_t stripe = 0; stripe < engine_->stripes(); ++stripe) {
+      for (const std::string& fence : fences_of(space)) step.batch.part(stripe).Put(fence, {});
     }
-    if (!rows->status().ok()) return Failure(engine_->stripe(stripe).read_error(rows->status()));
+  }
+  std::string value;
+  {
+    const std::lock_guard lock(mutex_);
+    uint64_t garbage = garbage_[space];
+    if (!dropped.whole) garbage += step.bytes;
+    // The partitions' counts stay as they were, since only the log changes them. All that they count is garbage now.
+    if (dropped.items_only && step.bytes != 0) garbage = std::max(garbage, live_bytes(space));
+    value = *set_garbage(space, garbage).second;
+  }
+  const DeletionPosition& position = step.position;
+  if (!position.key.empty()) {
+    value.resize(sizeof(uint64_t));
+    append_u64_be(value, position.scope);
+    value.push_back(static_cast<char>(position.stripe));
+    value += position.key;
+  }
+  const bool is_gone = position.key.empty() && dropped.whole && !dropped.items_only;
+  is_gone ? step.batch.remove(space_key(space)) : step.batch.put(space_key(space), value);
+  unsynced_ = true;
+  return engine_->write(step.batch);
+}
+
+Result<void> ItemStore::find_in_space(const Dropped& dropped, size_t rows_max, DeletionStep& step) const {
+  const auto [begin, end] = fences_of(dropped.space);
+  DeletionPosition& position = step.position;
+  for (size_t looked_at = 0; position.stripe < engine_->stripes(); ++position.stripe, position.key.clear()) {
+    const Engine& stripe = engine_->stripe(position.stripe);
+    const auto rows = stripe.iterate(nullptr, false);
+    const auto is_in_space = [&rows, &end = end] { return rows->Valid() && view(rows->key()) < end; };
+    for (rows->Seek(std::max(position.key, begin + '\0')); looked_at < rows_max && is_in_space(); rows->Next(), ++looked_at) {
+      if (dropped.items_only && !goes_with_deleted_items(view(rows->key()))) continue;
+      step.batch.remove(view(rows->key()));
+      step.bytes += rows->key().size() + rows->value().size();
+    }
+    if (!rows->status().ok()) return Failure(stripe.read_error(rows->status()));
     if (!is_in_space()) continue;
-    next = rows->key().ToString();
+    position.key = rows->key().ToString();
     break;
   }
-  const bool done = stripe == engine_->stripes();
-  if (done && !items_only) batch.remove(space_key(space));
-  if (items_only && deleted != 0) {
-    // The partitions' counts stay as they were, since only the log changes them. All that they count is garbage now.
-    std::lock_guard lock(mutex_);
-    const auto [key, value] = set_garbage(space, std::max(garbage_[space], live_bytes(space)));
-    batch.put(key, *value);
-  }
-  if (auto written = engine_->write(batch); !written) return Failure(std::move(written.error()));
-  unsynced_ = true;
-  resume_ = std::move(next);
-  resume_stripe_ = done ? 0 : stripe;
-  return !done;
+  return {};
 }
 
 // Which items of the space belong to none of those that have it, in order. Nothing where nobody has it any more.
@@ -146,60 +222,41 @@ Result<std::vector<model::KeyRange>> ItemStore::unused_ranges(SpaceId space) con
 }
 
 // Rows of the space that are of no item that anybody there has.
-Result<bool> ItemStore::delete_strays(SpaceId space, size_t rows_max) {
-  auto unused = unused_ranges(space);
-  if (!unused) return Failure(std::move(unused.error()));
-  ScanOptions options;
-  options.fill_cache = false;
-  if (resume_.empty() || *unused != unused_) {  // the beginning, or another one has left meanwhile
-    resume_.clear();
-    // Of a kind that is not in the order of items all rows are looked at, where there are items to be deleted. Found out once: to
-    // look again is to pass over all that was deleted.
-    scattered_.clear();
-    unused_ = std::move(*unused);
-    for (const model::KeyRange& range : unused_) {
-      const RecordIterator items(*this, space, range);
-      if (auto status = items.status(); !status) return Failure(std::move(status.error()));
-      if (!items.valid()) continue;
-      scattered_.resize(1);
-      break;
-    }
+Result<void> ItemStore::find_strays(SpaceId space, size_t rows_max, DeletionStep& step) const {
+  const std::string resume = std::exchange(step.position.key, {});
+  const std::vector<model::KeyRange>& unused = step.unused;
+  // Of a kind that is not in the order of items all rows are looked at, where there are items to be deleted. Found out only at the
+  // beginning: to look again is to pass over all that was deleted.
+  std::vector<model::KeyRange> scattered(resume.empty() ? 0 : 1);
+  for (size_t i = 0; i < unused.size() && scattered.empty(); ++i) {
+    const RecordIterator items(*this, space, unused[i]);
+    if (auto status = items.status(); !status) return status;
+    if (items.valid()) scattered.resize(1);
   }
-  StripedBatch batch(engine_->stripes());
-  std::string next;
-  size_t looked_at = 0, deleted_bytes = 0;
+  std::string& next = step.position.key;
+  size_t looked_at = 0;
   // From the last on the disk to the first: while an item is there, more of it may be.
   for (const model::RowKindTraits& traits : std::views::reverse(model::kRowKinds)) {
     if (!is_of_items(traits)) continue;
     const RowKind kind = traits.kind;
     const std::string prefix = kind_prefix(space, kind);
-    if (!resume_.empty() && resume_ < prefix) continue;  // done
-    for (const model::KeyRange& range : model::begins_with_item(kind) ? unused_ : scattered_) {
+    if (!resume.empty() && resume < prefix) continue;  // done
+    for (const model::KeyRange& range : model::begins_with_item(kind) ? unused : scattered) {
       if (!next.empty()) break;
       std::string from = row_key(space, kind, range.from);
-      if (resume_.starts_with(prefix)) from = std::max(from, resume_);
-      auto rows = scan(space, kind, {from.substr(kRowKeyPrefix), range.to}, options);
+      if (resume.starts_with(prefix)) from = std::max(from, resume);
+      auto rows = scan(space, kind, {from.substr(kRowKeyPrefix), range.to}, {.fill_cache = false});
       for (; looked_at < rows_max && rows.valid(); rows.next(), ++looked_at) {
         const auto has_it = [&](const model::KeyRange& items) { return model::is_within(kind, rows.key(), items); };
-        if (std::none_of(unused_.begin(), unused_.end(), has_it)) continue;
-        batch.remove(row_key(space, kind, rows.key()));
-        deleted_bytes += kRowKeyPrefix + rows.key().size() + rows.value().size();
+        if (std::ranges::none_of(unused, has_it)) continue;
+        step.batch.remove(row_key(space, kind, rows.key()));
+        step.bytes += kRowKeyPrefix + rows.key().size() + rows.value().size();
       }
-      if (auto status = rows.status(); !status) return Failure(std::move(status.error()));
+      if (auto status = rows.status(); !status) return status;
       if (rows.valid()) next = row_key(space, kind, rows.key());
     }
   }
-  if (deleted_bytes != 0) {
-    {
-      std::lock_guard lock(mutex_);
-      const auto [key, value] = set_garbage(space, garbage_[space] + deleted_bytes);
-      batch.put(key, *value);
-    }
-    if (auto written = engine_->write(batch); !written) return Failure(std::move(written.error()));
-    unsynced_ = true;
-  }
-  resume_ = std::move(next);
-  return !resume_.empty();
+  return {};
 }
 
 }  // namespace stator::storage
