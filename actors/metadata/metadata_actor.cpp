@@ -106,10 +106,7 @@ class MetadataState final : public JobOwner {
 };
 
 MetadataProtocol::behavior_type metadata_behavior(JobLoop* loop, MetadataState* state) {
-  const auto request = [loop, state](const auto& message) {
-    state->handle(message);
-    loop->request_handled();
-  };
+  const auto request = [loop, state](const auto& message) { loop->handle_request([&] { state->handle(message); }); };
   return {
       [loop](message::Tick tick) { loop->handle(tick); },
       [loop](message::StateChanged changed) { loop->handle(changed); },

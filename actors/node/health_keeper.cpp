@@ -18,11 +18,15 @@ constexpr std::chrono::milliseconds kHealthInterval{1'000 / cluster::kHealthSamp
 constexpr int kFiguresValidSamples = 3;
 constexpr int kVerdictValidSamples = 20;
 
-void log_verdict(cluster::Verdict verdict) {
+// The watchdog's samples after which a stuck node no longer counts on its health check.
+constexpr int kCheckOverdueSamples = 8;
+
+void log_verdict(cluster::Verdict verdict, bool stuck) {
   if (verdict.sound()) return spdlog::info("this node is healthy again");
   std::string causes;
   for (const cluster::ImpairmentRule& rule : cluster::kImpairmentRules) {
-    if (verdict.has(rule.cause)) causes.append(causes.empty() ? "" : ",").append(rule.name);
+    const std::string_view name = stuck && rule.cause == cluster::Impairment::kDiskHung ? "stuck" : rule.name;
+    if (verdict.has(rule.cause)) causes.append(causes.empty() ? "" : ",").append(name);
   }
   const bool faulty = verdict.without(cluster::Impairment::kDrained).gives_up_leaderships();
   spdlog::log(faulty ? spdlog::level::warn : spdlog::level::info, "this node is impaired causes={}", causes);
@@ -42,6 +46,7 @@ HealthKeeper::HealthKeeper(ClusterView& view, const NodeStorage& storage, Leader
 std::vector<Job> HealthKeeper::jobs() {
   const auto step = [this](const JobStep&) {
     if (view_.metadata.started && !view_.stopping) check();
+    reports_since_check_ = 0;
   };
   return {Job{.kind = "health_check", .interval = kHealthInterval, .step = step}};
 }
@@ -49,6 +54,26 @@ std::vector<Job> HealthKeeper::jobs() {
 void HealthKeeper::receive(model::NodeId from, const cluster::HealthReport& report) {
   const os::MutexLock lock(mutex_);
   received_[from] = report;
+}
+
+// If the metadata actor or its ticker is stuck, nobody hands the leaderships over, and the link's heartbeats keep resting groups
+// from electing. Then the node leaves its peers, as if it had died.
+void HealthKeeper::report_stall(const std::string& executors) {
+  {
+    const os::MutexLock lock(mutex_);
+    stuck_executors_ = executors;
+  }
+  const bool overdue = ++reports_since_check_ > kCheckOverdueSamples;
+  net::Mesh* link = view_.link;
+  if (link == nullptr) return;
+  const bool isolates = overdue && !executors.empty();
+  if (isolates && !isolated_) link->set_peers({});
+  if (std::exchange(isolated_, isolates) && !isolates) view_.verdicts.reconnect = true;
+}
+
+std::string HealthKeeper::stuck_executors() const {
+  const os::MutexLock lock(mutex_);
+  return stuck_executors_;
 }
 
 void HealthKeeper::stop() {
@@ -70,7 +95,7 @@ void HealthKeeper::check() {
   send_reports(own);
   if (std::exchange(any_disk_full_, is_any_disk_full(view_)) || any_disk_full_) update_majority_room(view_, *storage_.disk);
   if (changed) {
-    log_verdict(own.verdict);
+    log_verdict(own.verdict, sample.facts.has(cluster::Impairment::kDiskHung));
     reports_.send_all(std::nullopt);
   }
   syncs_.refresh(own.wants_syncs || std::ranges::any_of(sample.peers, &cluster::HealthReport::wants_syncs));
@@ -109,6 +134,8 @@ cluster::HealthSample HealthKeeper::take_sample() {
     sample.facts.set(Impairment::kKeysUnusable, users->opens_no_secret());
   }
   if (view_.alone()) return sample;
+  // Peers of every release know what to do about a hung disk, and a stuck node needs the same.
+  sample.facts.set(Impairment::kDiskHung, !stuck_executors().empty());
   sample.peers = collect_reports();
   sample.sync_ms = syncs_.latest_ms();
   sample.waiting_ms = syncs_.waiting_ms();

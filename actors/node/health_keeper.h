@@ -2,7 +2,9 @@
 // own (docs/internals/health.md). Its job runs on the metadata actor, and never waits for a sync.
 #pragma once
 
+#include <atomic>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "actors/metadata/graph_handover.h"
@@ -27,6 +29,10 @@ class HealthKeeper {
   std::vector<Job> jobs();
   // For the link's thread.
   void receive(model::NodeId from, const cluster::HealthReport& report);
+  // For the watchdog's thread; as Node::report_stall().
+  void report_stall(const std::string& executors);
+  // Any thread. Empty unless the node is stuck.
+  std::string stuck_executors() const;
   NodeDrain& drain() { return drain_; }
   // Call it after the metadata actor has stopped, and before the store closes.
   void stop();
@@ -56,7 +62,11 @@ class HealthKeeper {
   int64_t hung_samples_ = 0;
   bool any_disk_full_ = false;
 
-  os::Mutex mutex_;
+  std::atomic<int> reports_since_check_{0};  // calls of report_stall()
+  bool isolated_ = false;                    // belongs to the watchdog's thread
+
+  mutable os::Mutex mutex_;
+  std::string stuck_executors_ GUARDED_BY(mutex_);
   std::map<model::NodeId, cluster::HealthReport> received_ GUARDED_BY(mutex_);  // since the last sample
 };
 

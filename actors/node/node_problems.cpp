@@ -84,15 +84,16 @@ void add_collection_problems(const ClusterView& view, const cluster::ClusterStat
 }
 
 // The other causes in a verdict have kinds of their own.
-void add_impairments(const ClusterView& view, Problems& problems) {
+void add_impairments(const ClusterView& view, const std::string& stuck_executors, Problems& problems) {
   using enum cluster::Impairment;
   const cluster::Verdict verdict = view.verdict();
   if (verdict.has(kDrained)) add_about_node(ProblemKind::kNodeDrained, view.self(), " is drained", problems);
-  std::string causes;
+  const bool stuck = !stuck_executors.empty();
+  std::string causes = stuck ? "it is stuck, with no progress in " + stuck_executors : "";
   const auto add = [&](cluster::Impairment cause, const char* text) {
     if (verdict.has(cause)) causes.append(causes.empty() ? "" : ", and ").append(text);
   };
-  add(kDiskHung, "its disk completes no syncs");
+  if (!stuck) add(kDiskHung, "its disk completes no syncs");
   add(kDiskSlow, "its disk is much slower than those of its peers");
   add(kMetadataStale, "its copy of the metadata is out of date");
   // The comparison of settings names the missing key, so the same mistake is not listed twice.
@@ -106,7 +107,7 @@ void add_impairments(const ClusterView& view, Problems& problems) {
   if (causes.empty()) return;
   add_about_node(ProblemKind::kNodeImpaired, view.self(), " is impaired: " + causes, problems);
   // With the other causes its replicas still count, and a rolling restart may be the remedy.
-  problems.back().blocks_restarts = verdict.has_any({kDiskHung, kMetadataStale});
+  problems.back().blocks_restarts = stuck || verdict.has_any({kDiskHung, kMetadataStale});
 }
 
 void add_member_problems(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
@@ -231,9 +232,10 @@ void add_failing_jobs(const ClusterView& view, const JobBoard& board, Problems& 
 
 }  // namespace
 
-void add_node_problems(const ClusterView& view, const NodeStorage& storage, const JobBoard& board, Problems& problems) {
+void add_node_problems(const ClusterView& view, const NodeStorage& storage, const JobBoard& board,
+                       const std::string& stuck_executors, Problems& problems) {
   add_local_problems(view, storage, problems);
-  add_impairments(view, problems);
+  add_impairments(view, stuck_executors, problems);
   add_lack_of_vector_memory(view, storage, problems);
   const ClusterView::StatePtr state = view.state();
   if (state) add_collection_problems(view, *state, problems);

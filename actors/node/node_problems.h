@@ -10,6 +10,6 @@ namespace stator::actors {
 
 // Adds to `problems`, which has those of triggers and regions. A symptom is left out where its cause is listed.
 void add_node_problems(const ClusterView& view, const NodeStorage& storage, const JobBoard& board,
-                       monitoring::Problems& problems);
+                       const std::string& stuck_executors, monitoring::Problems& problems);
 
 }  // namespace stator::actors

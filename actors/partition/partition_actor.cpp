@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/replica/turns.h"
+#include "actors/runtime/actor_workers.h"
 #include "actors/runtime/protocol.h"
 #include "model/assert.h"
 
@@ -46,6 +47,7 @@ PartitionProtocol::behavior_type follower_behavior(PartitionSelf self) {
   return {
       [self](message::Drain) { self->state.turns->run_on_actor(); },
       [self](message::BecameLeader) {
+        const os::RunningJob running(actor_workers());
         self->state.term.emplace(self->state.duties);
         self->become(leader_behavior(self));
       },
@@ -58,6 +60,7 @@ PartitionProtocol::behavior_type leader_behavior(PartitionSelf self) {
       [self](message::Drain) { self->state.turns->run_on_actor(); },
       [](message::BecameLeader) { STATOR_ASSERT(false, "only a follower becomes the leader"); },
       [self](message::SteppedDown) {
+        const os::RunningJob running(actor_workers());
         self->state.term.reset();
         self->become(follower_behavior(self));
       },

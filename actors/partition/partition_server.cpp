@@ -156,7 +156,9 @@ PartitionServer::PartitionServer(storage::ItemStore& items, DiskGuard& disk, Thr
       insights_(insights),
       streams_(streams),
       vectors_(searches.vectors),
-      searchers_("search", searches.threads, kWaitingSearchesPerThread * searches.threads, *streams.readers) {}
+      searchers_("search", searches.threads, kWaitingSearchesPerThread * searches.threads, *streams.readers) {
+  searchers_.expect_long_jobs("search");
+}
 
 void PartitionServer::stop_searches() {
   stopping_ = true;

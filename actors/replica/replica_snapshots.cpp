@@ -10,6 +10,7 @@
 #include "actors/runtime/clock.h"
 #include "model/assert.h"
 #include "model/size_text.h"
+#include "os/executor.h"
 
 namespace stator::actors {
 
@@ -255,7 +256,10 @@ storage::Result<ReplicaSnapshots::Written> ReplicaSnapshots::write_piece(
   storage::SnapshotWriter& writer = *incoming.writer;
   if (auto ok = writer.write(chunk.offset, *chunk.data); !ok.ok()) return model::Failure(ok.error());
   // Held back as the applier is, before LevelDB holds back everybody.
-  std::this_thread::sleep_for(storage::throttle_delay(store.items().engine().level0_files(), chunk.data->size()));
+  if (const auto delay = storage::throttle_delay(store.items().engine().level0_files(), chunk.data->size()); delay.count() != 0) {
+    const os::DiskCall pause(os::DiskUse::kWrite);  // for the compactions
+    std::this_thread::sleep_for(delay);
+  }
   Written written;
   written.whole = writer.complete();
   if (written.whole != chunk.done) {

@@ -23,7 +23,9 @@ class SnapshotService {
   // `disk`: outlives this; null: there is always room for what comes.
   explicit SnapshotService(DiskGuard* disk = nullptr, uint64_t window_bytes = storage::kSnapshotWindowBytesMax,
                            os::BackgroundBudget* budget = nullptr)
-      : disk_(disk), budget_(budget), window_bytes_(std::min<uint64_t>(window_bytes, storage::kSnapshotWindowBytesMax)) {}
+      : disk_(disk), budget_(budget), window_bytes_(std::min<uint64_t>(window_bytes, storage::kSnapshotWindowBytesMax)) {
+    thread_.expect_long_jobs("snapshots");
+  }
 
   os::BackgroundBudget* budget() const { return budget_; }
 

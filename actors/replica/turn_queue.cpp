@@ -6,6 +6,7 @@
 
 #include "actors/replica/turn_pass.h"
 #include "actors/replica/turns.h"
+#include "actors/runtime/actor_workers.h"
 #include "actors/runtime/clock.h"
 #include "model/assert.h"
 
@@ -49,6 +50,7 @@ void TurnQueue::run_alone(Turns& replica) {
 }
 
 void TurnQueue::run_on_actor(Turns& replica) {
+  const os::RunningJob running(actor_workers());
   os::MutexLock lock(mutex_);
   STATOR_ASSERT(replica.actor_calls_ != 0, "only the queue wakes an actor");
   const bool runs_pass = called_actor_ == &replica;
@@ -73,6 +75,7 @@ void TurnQueue::remove(Turns& replica) {
     replica.ended_ = true;
     std::erase_if(due_, [&replica](const std::shared_ptr<Turns>& due) { return due.get() == &replica; });
     if (called_actor_ == &replica) called_actor_ = nullptr;
+    actor_workers().set_waiting(false);
   }
   call_thread();
 }
@@ -109,6 +112,7 @@ void TurnQueue::call_actor() {
   if (idle == due_.end()) return;
   const std::shared_ptr<Turns> replica = *idle;
   called_actor_ = replica.get();
+  actor_workers().set_waiting(true);
   ++replica->actor_calls_;
   lock.unlock();
   replica->actor_->wake();

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <utility>
 
+#include "actors/runtime/actor_workers.h"
 #include "actors/runtime/protocol.h"
 #include "os/published.h"
 
@@ -45,13 +46,18 @@ void RouterActor::start(caf::actor_system& system) {
   };
   const auto behavior = [this](RouterProtocol::stateful_pointer<State> self) -> RouterProtocol::behavior_type {
     return {
-        [this, self](message::Drain) { drain(self->state); },
+        [this, self](message::Drain) {
+          const os::RunningJob running(actor_workers());
+          drain(self->state);
+        },
         [this, self](message::Tick) {
+          const os::RunningJob running(actor_workers());
           tick_pending_ = false;
           self->state.waiting.retry_due(WaitingCalls::Clock::now(), retry_);
           count_waiting(self->state);
         },
         [this, self](const message::LeadersChanged& changed) {
+          const os::RunningJob running(actor_workers());
           drain(self->state);  // calls that are about to be parked wait for the same leaders
           self->state.waiting.retry_for(changed.partitions, WaitingCalls::Clock::now(), retry_);
           count_waiting(self->state);

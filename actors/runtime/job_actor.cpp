@@ -29,7 +29,7 @@ void JobMailbox::stop() {
 
 JobLoop::JobLoop(caf::scheduled_actor& self, const JobRuntime& runtime, std::string name, std::shared_ptr<JobMailbox> mailbox,
                  JobDuration resolution)
-    : mailbox_(std::move(mailbox)), resolution_(resolution) {
+    : mailbox_(std::move(mailbox)), resolution_(resolution), executor_(name, os::Executor::Backlog::kWhileBusy) {
   storage::name_this_thread(name.c_str());
   // CAF would end only this actor, and the node would go on without its jobs.
   self.set_exception_handler([](std::exception_ptr& exception) -> caf::error {
@@ -42,9 +42,16 @@ JobLoop::JobLoop(caf::scheduled_actor& self, const JobRuntime& runtime, std::str
       .leads = [&context = runtime.context](model::PartitionId partition) { return context.leads(partition); },
       .step_ended = [mailbox = mailbox_] { mailbox->step_ended(); },
   });
+  const os::MutexLock lock(mailbox_->mutex_);
+  mailbox_->executor_ = &executor_;
 }
 
 JobLoop::~JobLoop() {
+  {
+    const os::MutexLock lock(mailbox_->mutex_);
+    mailbox_->executor_ = nullptr;
+  }
+  executor_.set_waiting(false);
   scheduler_->cancel_all_steps();
   owner_.reset();  // waits for its pools
   scheduler_.reset();
@@ -54,6 +61,7 @@ JobLoop::~JobLoop() {
 }
 
 void JobLoop::handle(message::Tick tick) {
+  const os::RunningJob running(executor_);
   ticked_ = tick.now;
   scheduler_->poll(tick.now);
   plan_next_tick();
@@ -61,18 +69,22 @@ void JobLoop::handle(message::Tick tick) {
 }
 
 void JobLoop::handle(message::StateChanged) {
+  const os::RunningJob running(executor_);
   mailbox_->change_pending_ = false;  // first, so that a later change is announced again
   owner_->state_changed();
   plan_next_tick();
 }
 
 void JobLoop::handle(message::StepDone) {
+  const os::RunningJob running(executor_);
   mailbox_->step_pending_ = false;
   scheduler_->collect(JobClock::now());
   plan_next_tick();
 }
 
-void JobLoop::request_handled() {
+void JobLoop::handle_request(const std::function<void()>& handler) {
+  const os::RunningJob running(executor_);
+  handler();
   --mailbox_->requests_;
   plan_next_tick();
 }

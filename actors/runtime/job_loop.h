@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "actors/runtime/job_actor.h"
 #include "actors/runtime/protocol.h"
 #include "actors/runtime/scheduler.h"
+#include "os/executor.h"
 #include "os/mutex.h"
 
 namespace stator::actors {
@@ -41,7 +43,9 @@ class JobMailbox {
   template <class Message>
   void signal(std::atomic<bool>& pending, Message message) {
     const os::MutexLock lock(mutex_);
-    if (actor_ && !pending.exchange(true)) caf::anon_send(actor_, message);
+    if (!actor_ || pending.exchange(true)) return;
+    if (executor_ != nullptr) executor_->set_waiting(true);
+    caf::anon_send(actor_, message);
   }
 
   std::atomic<bool> tick_pending_{false}, change_pending_{false}, step_pending_{false};
@@ -49,7 +53,8 @@ class JobMailbox {
   std::atomic<JobTime> next_tick_{JobTime{}};
   os::Mutex mutex_;
   std::condition_variable changed_;
-  JobProtocol actor_ GUARDED_BY(mutex_);  // null before attach() and after stop()
+  JobProtocol actor_ GUARDED_BY(mutex_);                 // null before attach() and after stop()
+  os::Executor* executor_ GUARDED_BY(mutex_) = nullptr;  // while the loop runs
   bool attached_ GUARDED_BY(mutex_) = false;
   bool ended_ GUARDED_BY(mutex_) = false;
 };
@@ -72,14 +77,15 @@ class JobLoop {
   void handle(message::Tick tick);
   void handle(message::StateChanged);
   void handle(message::StepDone);
-  // Ends the handler of each message that came through JobMailbox::request().
-  void request_handled();
+  // Runs the handler of a message that came through JobMailbox::request().
+  void handle_request(const std::function<void()>& handler);
 
  private:
   void plan_next_tick();
 
   const std::shared_ptr<JobMailbox> mailbox_;
   const JobDuration resolution_;
+  os::Executor executor_;
   JobTime ticked_{};
   std::unique_ptr<Scheduler> scheduler_;
   std::unique_ptr<JobOwner> owner_;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/runtime/tick_demand.h"
+#include "os/executor.h"
 #include "os/once_value.h"
 #include "storage/files/thread_name.h"
 
@@ -33,6 +34,8 @@ class Ticker {
  private:
   void run() {
     storage::name_this_thread("ticker");
+    os::Executor executor("ticker", os::Executor::Backlog::kWhileBusy);
+    const os::RunningJob running(executor);
     auto next = std::chrono::steady_clock::now();
     for (;;) {
       // Ticks that were missed (a stopped process) are not made up for: nobody was silent meanwhile but this one.
@@ -40,6 +43,7 @@ class Ticker {
       if (demand_ != nullptr) next = skip_unwanted(next);
       if ((std::chrono::steady_clock::now() < next ? stopped_.wait_until(next) : stopped_.get()) != nullptr) return;
       if (demand_ != nullptr) demand_->clear();
+      os::RunningJob::next();
       tick_(next);
     }
   }

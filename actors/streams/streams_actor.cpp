@@ -109,10 +109,7 @@ void StreamsActor::start(const JobRuntime& runtime, Parts parts) {
         [loop](message::Tick tick) { loop->handle(tick); },
         [loop](message::StateChanged changed) { loop->handle(changed); },
         [loop](message::StepDone done) { loop->handle(done); },
-        [loop, state](const message::AwaitStream& await) {
-          state->handle(await);
-          loop->request_handled();
-        },
+        [loop, state](const message::AwaitStream& await) { loop->handle_request([&] { state->handle(await); }); },
     };
   };
   mailbox_->attach(runtime.system.spawn<caf::detached>(std::move(behavior)));

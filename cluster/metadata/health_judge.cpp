@@ -54,7 +54,7 @@ void HealthJudge::judge_disk(const HealthSample& sample) {
   // A sync that has ended raises no finding, so a stall that the peers left a moment earlier does not count.
   const std::optional<uint32_t> stalled_ms = hung_.holds() ? sample.sync_ms : std::optional(sample.waiting_ms);
   hung_.observe(peers_hang ? false : is_much_slower(stalled_ms, kHungSyncMs, peers_ms, median));
-  hung_samples_ = hung_.holds() ? hung_samples_ + 1 : 0;
+  hung_samples_ = hung_.holds() || sample.facts.has(Impairment::kDiskHung) ? hung_samples_ + 1 : 0;
   // One busy partition slows three disks, however many others are idle. So at most one peer may be as slow as this node.
   slow_.observe(is_much_slower(sample.sync_ms, kSlowSyncMs, peers_ms, peers_ms.size() >= 4 ? 1 : 0));
 }
@@ -80,7 +80,7 @@ HealthReport HealthJudge::judge(const HealthSample& sample) {
   no_majority_.observe(!sample.has_majority);
 
   Verdict verdict = sample.facts;
-  verdict.set(Impairment::kDiskHung, hung_.holds());
+  if (hung_.holds()) verdict.set(Impairment::kDiskHung, true);
   // A hung disk explains the next two.
   verdict.set(Impairment::kDiskSlow, slow_.holds() && !hung_.holds());
   verdict.set(Impairment::kMetadataStale, stale_.holds() && !hung_.holds());

@@ -10,6 +10,7 @@
 #include "model/backoff.h"
 #include "net/http/http_connection.h"
 #include "net/socket/input_age.h"
+#include "os/executor.h"
 #include "os/random.h"
 #include "os/wall_clock.h"
 
@@ -140,7 +141,12 @@ void HttpWorker::start() {
   boost::asio::post(io_, [this] { sweep(); });
   thread_ = std::thread([this] {
     t_mailbox = mailbox_.get();
-    pthread_setname_np(pthread_self(), (shared_->thread_name + "-" + std::to_string(index_)).c_str());
+    const std::string name = shared_->thread_name + "-" + std::to_string(index_);
+    pthread_setname_np(pthread_self(), name.c_str());
+    // A side thread is there for long work, and no client waits for a slow page of the admin port.
+    const bool may_be_slow = index_ >= shared_->threads || shared_->thread_name == "admin";
+    os::Executor executor(name, may_be_slow ? os::Executor::Backlog::kReported : os::Executor::Backlog::kWhileBusy);
+    const os::RunningJob running(executor);
     run();
     t_mailbox = nullptr;
   });
@@ -149,8 +155,8 @@ void HttpWorker::start() {
 // Takes all that is ready before it sleeps again, up to a bound, and tells the handler after each such batch.
 void HttpWorker::run() {
   while (io_.run_one() != 0) {
-    for (int taken = 1; taken < kBatchMax && io_.poll_one() != 0; ++taken) {
-    }
+    os::RunningJob::next();
+    for (int taken = 1; taken < kBatchMax && io_.poll_one() != 0; ++taken) os::RunningJob::next();
     // Answers may come at once, and with them the next requests of their connections.
     for (shared_->handler->end_of_batch(index_); !dirty_.empty(); shared_->handler->end_of_batch(index_)) flush_dirty();
   }

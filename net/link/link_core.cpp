@@ -8,6 +8,7 @@
 #include <chrono>
 
 #include "model/assert.h"
+#include "os/executor.h"
 
 namespace stator::net {
 namespace {
@@ -44,6 +45,8 @@ void LinkCore::run() {
   schedule_sweep(steady_clock::now());
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "link");
+    os::Executor executor("link", os::Executor::Backlog::kWhileBusy);
+    const os::RunningJob running(executor);
     io_.run();
   });
 }
@@ -134,6 +137,7 @@ void LinkCore::schedule_sweep(LinkTime now) {
 }
 
 void LinkCore::sweep() {
+  os::RunningJob::next();
   const LinkTime now = steady_clock::now();
   const auto late = now - sweep_timer_.expiry();
   if (late > kStoppedMin) {

@@ -17,6 +17,7 @@
 #include "net/regions/region_hello.h"
 #include "net/regions/region_router.h"
 #include "net/socket/acceptor.h"
+#include "os/executor.h"
 #include "os/mutex.h"
 #include "os/random.h"
 
@@ -41,6 +42,8 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
     tick();
     thread_ = std::thread([this] {
       pthread_setname_np(pthread_self(), "regions");
+      os::Executor executor("region-link", os::Executor::Backlog::kWhileBusy);
+      const os::RunningJob running(executor);
       io_.run();
     });
     return {};
@@ -122,6 +125,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   }
 
   void tick() {
+    os::RunningJob::next();
     for (const auto& [id, connection] : std::map(connections_)) {
       if (is_accepted(*connection) && !connection->up() && now() > connection->deadline())
         connection->close(Ending::kBroken, "it does not answer");
@@ -135,8 +139,9 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
 
   // After each call of the router.
   void set_timer() {
-    if (stopping_ || router_.next_tick() >= timer_set_for_) return;
-    timer_set_for_ = router_.next_tick();
+    const LinkTime next = std::min<LinkTime>(router_.next_tick(), now() + std::chrono::seconds(1));  // for the watchdog
+    if (stopping_ || next >= timer_set_for_) return;
+    timer_set_for_ = next;
     tick_timer_.expires_at(timer_set_for_);
     tick_timer_.async_wait([this](const boost::system::error_code& cancelled) {
       if (!cancelled && !stopping_) tick();

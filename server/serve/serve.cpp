@@ -53,6 +53,7 @@
 #include "server/serve/start_check.h"
 #include "server/serve/stop_signals.h"
 #include "server/serve/test_services.h"
+#include "server/serve/watchdog.h"
 #include "server/settings/archive_address.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/kinesis_address.h"
@@ -133,6 +134,7 @@ class ServerProcess {
     const Step started = start();
     const int signal_number = traffic_ ? wait_for_server_stop([this] { reloads_.request_reload(); }) : 0;
     const char* signal_name = signal_number == SIGINT ? "SIGINT" : signal_number == SIGHUP ? "SIGHUP" : "SIGTERM";
+    watchdog_.begin_stop();  // first, since a stuck thread may have the logger's lock
     if (traffic_) spdlog::info("stopping signal={}", signal_name);
     stop(signal_number == SIGTERM && !start_anew_.wanted() && !lacks_encryption_);
     if (!started && lacked_key_file_ && keeper_ && keeper_->lacks(model::Protection::kAuth)) discard_new_master_key(config_);
@@ -198,6 +200,7 @@ class ServerProcess {
       node_->requests_ended();
     }
     running_ = nullptr;
+    watchdog_.set_listener(nullptr);
     commands_ = nullptr;
     if (encryption_) encryption_->stop();
     if (node_) {
@@ -389,6 +392,7 @@ class ServerProcess {
     });
     home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
     running_ = node_.get();
+    watchdog_.set_listener([this](const std::string& executors) { node_->report_stall(executors); });
     disk_->set_waiting(config_.disk_reserve_mib != 0);
     console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required(), config_.in_memory});
     publish_ports(config_, api_->port(), *admin_, instance_);
@@ -408,6 +412,7 @@ class ServerProcess {
   const bool lacked_key_file_ = !has_master_key_file(config_);
   const sigset_t signals_ = server_stop_signals();
   const std::string instance_ = std::to_string(os::random<uint64_t>());
+  Watchdog watchdog_{config_.cluster.has_value(), drain_delay_seconds(config_)};  // outlives all that it watches
   ServerRecord record_{config_.in_memory ? "" : config_.data_dir};
 
   // For the admin port's thread.
@@ -433,7 +438,7 @@ class ServerProcess {
   net::AccessGuard guard_{access_.auth, audit_};
   std::optional<RequirementKeeper> keeper_;
   ServerReloads reloads_;
-  ServerHealth health_{{serving_, running_, tests_, keeper_, guard_, reloads_}};
+  ServerHealth health_{{serving_, running_, tests_, keeper_, guard_, reloads_, watchdog_}};
   std::optional<AccessState> users_;
   actors::HomeThread home_;
   actors::NodeOptions node_options_ = node_options_of(config_, plan_);

@@ -88,7 +88,7 @@ monitoring::Problems ServerHealth::problems() const {
   monitoring::Problems problems = node->problems();
   const std::string subject = monitoring::node_subject(node->id().value);
   const bool too_weak = parts_.guard.is_too_weak();
-  const bool explained = has_problem(problems, ProblemKind::kMajorityLost) || node->sheds_clients();
+  const bool explained = has_problem(problems, ProblemKind::kMajorityLost) || node->sheds_clients() || parts_.watchdog.stuck();
   if (too_weak || (!routable() && !explained)) {
     const char* why = too_weak ? " serves no clients: it has less protection than the cluster requires" : " is not ready";
     problems.push_back(make_problem(ProblemKind::kNotServing, subject, subject + why));

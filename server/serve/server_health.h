@@ -12,6 +12,7 @@
 #include "server/serve/requirement_keeper.h"
 #include "server/serve/server_reloads.h"
 #include "server/serve/test_services.h"
+#include "server/serve/watchdog.h"
 
 namespace stator::server {
 
@@ -25,6 +26,7 @@ class ServerHealth {
     const std::optional<RequirementKeeper>& keeper;
     const net::AccessGuard& guard;
     const ServerReloads& reloads;
+    const Watchdog& watchdog;
   };
   explicit ServerHealth(Parts parts) : parts_(parts) {}
 
@@ -49,7 +51,7 @@ class ServerHealth {
   net::AdminRoutes routes(monitoring::Metrics& metrics) const;
 
  private:
-  bool admits_clients() const { return parts_.tests.loaded() && parts_.keeper->ready(); }
+  bool admits_clients() const { return parts_.tests.loaded() && parts_.keeper->ready() && !parts_.watchdog.stuck(); }
   monitoring::Problems problems() const;
 
   const Parts parts_;

@@ -126,6 +126,12 @@ bool ReaderPool::start_thread(bool permanent) {
 
 ReaderPool::~ReaderPool() { stop(); }
 
+void ReaderPool::expect_long_jobs(const char* name) {
+  const std::lock_guard lock(mutex_);
+  executor_.emplace(name, os::Executor::Backlog::kReported);
+  has_long_jobs_ = true;
+}
+
 bool ReaderPool::try_submit(std::function<void()> job, os::WorkTicket ticket) {
   const auto now = os::WorkClock::now();
   {
@@ -190,7 +196,9 @@ double ReaderPool::waited_seconds() const {
 
 // A job that has a free slot only waits for the kernel to run its thread, which says nothing about this node's load.
 void ReaderPool::time_waits() {
-  const bool lacks_slots = jobs_.size() > jobs_.size(model::WorkClass::kBackground) && running_ + resuming_ >= slots_;
+  const bool clients_wait = jobs_.size() > jobs_.size(model::WorkClass::kBackground);
+  executor_->set_waiting(clients_wait && !has_long_jobs_);
+  const bool lacks_slots = clients_wait && running_ + resuming_ >= slots_;
   waits_.set_waiting(lacks_slots || yielded_ - resuming_ >= kBusyDiskReads);
 }
 
@@ -201,8 +209,11 @@ void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& 
   if (worker != nullptr) worker->begin_job(work);
   time_waits();
   lock.unlock();
-  job.run();
-  job.run = nullptr;  // what it holds goes without the lock
+  {
+    const os::RunningJob running(*executor_);
+    job.run();
+    job.run = nullptr;  // what it holds goes without the lock
+  }
   auto taken = os::WorkClock::now() - begin;
   lock.lock();
   if (worker != nullptr) taken = worker->end_job(taken);  // the queue moves at the pace of the slots

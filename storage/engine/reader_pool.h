@@ -18,9 +18,11 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
+#include "os/executor.h"
 #include "os/memory_budget.h"
 #include "os/wait_timer.h"
 #include "storage/engine/fair_queue.h"
@@ -51,6 +53,10 @@ class ReaderPool {
              StorageObserver& observer = no_observer());
   // stop()s.
   ~ReaderPool();
+
+  // Jobs may take many seconds, so the node is not stuck just because the queue stands still. `name` is for the watchdog's log.
+  // Call it before the first job.
+  void expect_long_jobs(const char* name);
 
   // False if the queue refuses the job or the pool has stopped. An accepted job always runs, so it has to check itself whether
   // its ticket has become obsolete. A job must not throw.
@@ -93,6 +99,8 @@ class ReaderPool {
   ShedCounts& shed_ = own_shed_;
   StorageObserver& observer_;
   ReadBudget budget_;
+  std::optional<os::Executor> executor_{std::in_place, thread_name_, os::Executor::Backlog::kReported};
+  bool has_long_jobs_ = false;
   std::unique_ptr<ReaderPool> for_disk_;
 
   mutable std::mutex mutex_;  // for all that follows

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "model/assert.h"
+#include "os/executor.h"
 #include "storage/files/folder_access.h"
 #include "storage/files/manifest_writer.h"
 #include "storage/files/overwritten_file.h"
@@ -40,12 +41,14 @@ class DiskFileSystem : public FileSystem {
   explicit DiskFileSystem(mode_t folder_mode) : FileSystem(leveldb::Env::Default()), folder_mode_(folder_mode) {}
 
   leveldb::Status CreateDir(const std::string& name) override {
+    const os::DiskCall call(os::DiskUse::kWrite);
     if (::mkdir(name.c_str(), folder_mode_) == 0) return leveldb::Status::OK();
     return status_of(errno, name);
   }
 
   // LevelDB's own takes an error of readdir() for the end of the folder, and so returns a part of the names as if it were all.
   leveldb::Status GetChildren(const std::string& name, std::vector<std::string>* children) override {
+    const os::DiskCall call(os::DiskUse::kRead);
     children->clear();
     const std::unique_ptr<DIR, int (*)(DIR*)> folder(::opendir(name.c_str()), ::closedir);
     if (!folder) return status_of(errno, name);
@@ -61,12 +64,23 @@ class DiskFileSystem : public FileSystem {
     return open_for_reads(name, file);
   }
 
+  leveldb::Status RemoveFile(const std::string& name) override {
+    const os::DiskCall call(os::DiskUse::kWrite);
+    return target()->RemoveFile(name);
+  }
+
+  leveldb::Status RenameFile(const std::string& from, const std::string& to) override {
+    const os::DiskCall call(os::DiskUse::kWrite);
+    return target()->RenameFile(from, to);
+  }
+
   bool can_overwrite() const override { return true; }
   leveldb::Status overwrite_file(const std::string& name, leveldb::WritableFile** file) override {
     return open_for_overwriting(name, file);
   }
 
   leveldb::Status sync_directory(const std::string& directory) override {
+    const os::DiskCall call(os::DiskUse::kWrite);
     const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) return failure("open", directory);
     leveldb::Status status;
@@ -76,6 +90,7 @@ class DiskFileSystem : public FileSystem {
   }
 
   leveldb::Status write_zeros(const std::string& name, uint64_t offset, size_t bytes) override {
+    const os::DiskCall call(os::DiskUse::kWrite);
     const int fd = ::open(name.c_str(), O_WRONLY | O_CLOEXEC);
     if (fd < 0) return failure("open", name);
     static const std::string zeros(64 * 1024, '\0');
@@ -95,6 +110,7 @@ class DiskFileSystem : public FileSystem {
   }
 
   void write_back(const std::string& name, uint64_t offset, uint64_t bytes, bool wait) override {
+    const os::DiskCall call(os::DiskUse::kWrite);
     const int fd = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd < 0) return;
     // The writer's own descriptor is told of what fails here, by its next sync.
@@ -104,11 +120,13 @@ class DiskFileSystem : public FileSystem {
   }
 
   leveldb::Status truncate(const std::string& name, uint64_t size) override {
+    const os::DiskCall call(os::DiskUse::kWrite);
     return ::truncate(name.c_str(), static_cast<off_t>(size)) == 0 ? leveldb::Status::OK()
                                                                    : failure("truncate", name);
   }
 
   uint64_t free_bytes(const std::string& directory) const override {
+    const os::DiskCall call(os::DiskUse::kWrite);
     struct statvfs volume;
     if (::statvfs(directory.c_str(), &volume) != 0) return UINT64_MAX;
     return static_cast<uint64_t>(volume.f_bavail) * volume.f_frsize;

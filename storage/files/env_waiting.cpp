@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "os/executor.h"
 #include "storage/files/overwritten_file.h"
 
 namespace stator::storage {
@@ -68,6 +69,7 @@ WaitingDisk::WaitingDisk(std::unique_ptr<FileSystem> disk, std::string prefix, s
 bool WaitingDisk::waits_for_room(const std::string& name) const {
   if ((errno != ENOSPC && errno != EDQUOT) || !waits_ || !name.starts_with(prefix_)) return false;
   // The pause comes first, so that the node stops taking writes before they could use up the room that is made.
+  const os::DiskCall call(os::DiskUse::kWrite);
   std::this_thread::sleep_for(std::chrono::seconds(1));
   make_room_();
   return true;
@@ -75,6 +77,7 @@ bool WaitingDisk::waits_for_room(const std::string& name) const {
 
 leveldb::Status WaitingDisk::open_file(const std::string& name, int flags, leveldb::WritableFile** file) {
   constexpr mode_t kMode = 0644;
+  const os::DiskCall call(os::DiskUse::kWrite);
   *file = nullptr;
   int descriptor = -1;
   do descriptor = ::open(name.c_str(), flags | O_WRONLY | O_CLOEXEC, kMode);

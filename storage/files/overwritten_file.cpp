@@ -8,6 +8,8 @@
 #include <cstring>
 #include <utility>
 
+#include "os/executor.h"
+
 namespace stator::storage {
 
 namespace {
@@ -22,6 +24,7 @@ class OverwrittenFile final : public leveldb::WritableFile {
   }
 
   leveldb::Status Append(const leveldb::Slice& data) override {
+    const os::DiskCall call(os::DiskUse::kWrite);
     for (size_t done = 0; done < data.size();) {
       const ssize_t written = ::write(descriptor_, data.data() + done, data.size() - done);
       if (written < 0 && (errno == EINTR || (retries_ && retries_()))) continue;
@@ -31,8 +34,14 @@ class OverwrittenFile final : public leveldb::WritableFile {
     return leveldb::Status::OK();
   }
   leveldb::Status Flush() override { return leveldb::Status::OK(); }
-  leveldb::Status Sync() override { return status_of(::fdatasync(descriptor_)); }
-  leveldb::Status Close() override { return status_of(::close(std::exchange(descriptor_, -1))); }
+  leveldb::Status Sync() override {
+    const os::DiskCall call(os::DiskUse::kWrite);
+    return status_of(::fdatasync(descriptor_));
+  }
+  leveldb::Status Close() override {
+    const os::DiskCall call(os::DiskUse::kWrite);
+    return status_of(::close(std::exchange(descriptor_, -1)));
+  }
   bool rewind() const { return ::lseek(descriptor_, 0, SEEK_SET) == 0; }
 
  private:
@@ -48,6 +57,7 @@ class OverwrittenFile final : public leveldb::WritableFile {
 }  // namespace
 
 leveldb::Status open_for_overwriting(const std::string& name, leveldb::WritableFile** file) {
+  const os::DiskCall call(os::DiskUse::kWrite);
   *file = nullptr;
   const int descriptor = ::open(name.c_str(), O_WRONLY | O_CLOEXEC);
   if (descriptor < 0) return leveldb::Status::IOError(name, std::strerror(errno));

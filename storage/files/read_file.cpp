@@ -12,6 +12,7 @@
 #include <cstring>
 #include <memory>
 
+#include "os/executor.h"
 #include "storage/files/read_scope.h"
 
 namespace stator::storage {
@@ -50,6 +51,7 @@ class ReadFile final : public leveldb::RandomAccessFile {
   }
 
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
+    const os::DiskCall call(os::DiskUse::kRead);
     *result = leveldb::Slice();
     if (descriptor_ >= 0) return read(descriptor_, offset, size, result, scratch);
     const int descriptor = ::open(name_.c_str(), O_RDONLY | O_CLOEXEC);
@@ -104,6 +106,7 @@ class ReadFile final : public leveldb::RandomAccessFile {
 }  // namespace
 
 leveldb::Status open_for_reads(const std::string& name, leveldb::RandomAccessFile** file) {
+  const os::DiskCall call(os::DiskUse::kRead);
   *file = nullptr;
   const int descriptor = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) return failure(name);

@@ -56,6 +56,7 @@ bool Applier::try_apply(ApplyBatch& batch, Applied& applied) {
     } else if (waiting_.empty() || waiting_bytes_ + bytes <= limits_.queue_bytes_max) {
       waiting_.push_back({std::move(batch), std::move(applied), bytes, accepted_++});
       waiting_bytes_ += bytes;
+      executor_.set_waiting(true);
       if (bytes <= limits_.now_bytes_max) wake_for_small_batches();
       if (waiting_.size() == 1) changed_.notify_one();
       return true;
@@ -161,6 +162,7 @@ void Applier::take_batch(size_t position, Taken& taken) {
   Waiting next = std::move(waiting_[position]);
   waiting_.erase(waiting_.begin() + static_cast<ptrdiff_t>(position));
   waiting_bytes_ -= next.bytes;
+  executor_.set_waiting(!waiting_.empty());
   taken.bytes += next.bytes;
   const auto [place, first] = taken.newest.try_emplace(next.batch.state.partition, taken.batches.size());
   if (!first) {
@@ -227,6 +229,7 @@ void Applier::run_small_batches() {
     }
     lent_ = true;
     lock.unlock();
+    const os::RunningJob running(executor_);
     apply(taken);
     run_room_callbacks();
     lock.lock();
@@ -259,6 +262,7 @@ void Applier::run() {
         on_disk_ = true;
         wake_for_small_batches();
         lock.unlock();  // others may apply meanwhile
+        const os::RunningJob running(executor_);
         write_back();
         lock.lock();
         on_disk_ = false;
@@ -269,13 +273,16 @@ void Applier::run() {
       busy_ = true;
       stopping = stopping_;
     }
+    const os::RunningJob running(executor_);
     Taken taken = take();
     if (taken.batches.empty()) {
       update_pace();  // compactions catch up while nothing is written
     } else {
       if (!failure() && items_.wants_write_back()) write_back();
+      os::RunningJob::next();
       throttle();
       apply(taken);
+      os::RunningJob::next();
     }
     if (taken.sync) sync(taken);
     run_room_callbacks();
@@ -371,6 +378,7 @@ void Applier::throttle() {
   const auto begin = std::chrono::steady_clock::now();
   std::unique_lock lock(mutex_);
   if (begin >= pacer_.next_write()) return;
+  const os::DiskCall pause(os::DiskUse::kWrite);  // for the compactions
   changed_.wait_until(lock, pacer_.next_write(), [this] { return stopping_; });
   lock.unlock();
   observer_.items_throttled(seconds_since(begin));
@@ -425,6 +433,7 @@ void Applier::fail(const Error& error) {
     if (!failed_ && error.code != ErrorCode::kClosed) failed_ = error;
     waiting.swap(waiting_);
     waiting_bytes_ = 0;
+    executor_.set_waiting(false);
     syncs.swap(sync_requests_);
   }
   std::unordered_map<PartitionId, bool> told;

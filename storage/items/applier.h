@@ -16,6 +16,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "os/executor.h"
 #include "os/wait_timer.h"
 #include "storage/items/compactor.h"
 #include "storage/items/item_store.h"
@@ -124,6 +125,7 @@ class Applier {
   StorageObserver& observer_;
   const std::vector<LogKeeper*> keepers_;
   const CallbackScope scope_;
+  os::Executor executor_{"applier", os::Executor::Backlog::kReported};
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::condition_variable small_may_pass_;

@@ -36,6 +36,7 @@ bool Committer::try_queue(Submission& submission) {
     } else {
       switch (queue_.offer(submission)) {
         case CommitterQueue::Offer::kAccepted:
+          executor_.set_waiting(true);
           return true;
         case CommitterQueue::Offer::kFull:
           break;
@@ -94,12 +95,15 @@ void Committer::run() {
     CommitBatch batch;
     {
       std::unique_lock lock(mutex_);
+      executor_.set_waiting(queue_.has_work());
       changed_.wait(lock, [this] { return queue_.has_work() || stopping_; });
       if (!queue_.has_work()) break;
       batch = queue_.take();
+      executor_.set_waiting(true);  // clients wait for the batch that is being written, too
       waits_.set_waiting(queue_.waiting() != 0);
       sync_times_.begin(std::chrono::steady_clock::now());
     }
+    const os::RunningJob running(executor_);
     write(std::move(batch));
   }
   std::vector<std::function<void()>> room;

@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "os/executor.h"
 #include "os/wait_timer.h"
 #include "storage/log/callback_scope.h"
 #include "storage/log/committer_queue.h"
@@ -53,6 +54,7 @@ class Committer {
   LogStore& log_;
   StorageObserver& observer_;
   const CallbackScope scope_;
+  os::Executor executor_{"committer", os::Executor::Backlog::kReported};
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   CommitterQueue queue_;                                 // by mutex_

@@ -1,0 +1,72 @@
+// StallJudge: decides from samples of a process's activity whether it is stuck, and whether it has to exit
+// (docs/internals/health.md). Pure.
+//
+// Time is counted in samples, so a process that was suspended draws no conclusion from the time that it missed.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "os/activity.h"
+
+namespace stator::os {
+
+inline constexpr int kStallSamplesPerSecond = 4;
+inline constexpr int kStuckAfterSeconds = 6;
+inline constexpr int kStuckExitAfterSeconds = 60;
+// After the drain delay. The timeouts of an orderly stop add up to 33 s, and then the store is closed.
+inline constexpr int kStopTimeoutSeconds = 45;
+
+// What the threads that a job may be waiting for are doing.
+enum class StallCause : uint8_t { kUnexplained, kCpu, kDiskRead, kDiskWrite };
+
+enum class StallExit : uint8_t {
+  kNone,
+  kStuck,
+  kStopTimeout,
+};
+
+struct StallVerdict {
+  std::string executors = {};                   // the names of those that are stuck, with commas; empty if none is
+  StallCause cause = StallCause::kUnexplained;  // in the latest sample
+  StallExit exit = StallExit::kNone;
+};
+
+class StallJudge {
+ public:
+  // `has_peers`: a stall in writes to the disk is left to cluster::HealthJudge, which knows whether the peers share it.
+  explicit StallJudge(bool has_peers) : has_peers_(has_peers) {}
+
+  // Whether the next sample should have the fields that come from the kernel.
+  bool wants_thread_states() const { return wants_states_; }
+  // The process has been told to stop, and will first serve for `drain_seconds`. Only the first call counts.
+  void begin_stop(unsigned drain_seconds);
+  StallVerdict judge(Activity activity);
+
+ private:
+  // The time since a job began, or since an executor with waiting work last finished one.
+  struct Stall {
+    void observe(StallCause cause);
+    bool is_deadlock() const;
+
+    int64_t samples = 0;
+    int64_t unexplained = 0;  // by how many samples those without a cause outweigh the others, lately
+    int64_t writing = 0;      // likewise for writes to the disk
+    bool stuck = false;       // stays set until the stall ends
+  };
+
+  void follow_stalls(const Activity& activity);
+  StallCause find_cause(const Activity& activity) const;
+  StallCause cause_from(int id, const ThreadActivity& thread) const;
+
+  const bool has_peers_;
+  Activity previous_;
+  std::map<uint64_t, Stall> queues_;  // by executor
+  std::map<int, Stall> jobs_;         // by thread
+  bool wants_states_ = false;
+  std::optional<int64_t> stop_samples_;  // negative during the drain delay
+};
+
+}  // namespace stator::os
