@@ -79,6 +79,7 @@ struct Administer {
   table @3 :Data;                  # TABLE or TABLE/INDEX; empty where the verb names none
   partitions @4 :UInt32;           # that the table is to have, at least; 0: it is only asked how many it has
   follows @5 :Bool;                # the command was accepted before, and must not begin again if it has been cancelled
+  replicas @6 :List(UInt64);       # of a damaged data folder: only these have to be replaced
 }
 
 struct AdministerReply {

@@ -156,8 +156,9 @@ size_t Scrubber::look_at(Engine& database, const std::string& name, const Pace& 
   if (!is_table(name) || database.env().is_being_written(path)) return 0;
   // Not through the Env of the database, which would correct a flipped bit.
   const auto damage = check_table(*database.env().target(), path, pace);
-  if (damage) observer_.damage_found(*damage);
-  return damage ? 1 : 0;
+  if (!damage) return 0;
+  &database == store_.log().database() ? observer_.damage_found(*damage) : observer_.table_damaged(*damage, path);
+  return 1;
 }
 
 size_t Scrubber::look_at_records(Engine& database, const std::string& path, const Pace& pace) {

@@ -9,6 +9,7 @@
 #include "storage/files/cluster_file.h"
 #include "storage/files/status.h"
 #include "storage/items/extents_mark.h"
+#include "storage/table_repair.h"
 
 namespace stator::storage {
 namespace {
@@ -25,6 +26,9 @@ Result<std::unique_ptr<Store>> Store::open(FileSystem& files, const std::string&
   if (!files.FileExists(path + "/stores") || files.FileExists(path + "/WIPING")) (void)store->files_.commit();
   store->files_.spill_large_files();
   if (auto opened = store->open_parts(path, options, observer); !opened) return Failure(std::move(opened.error()));
+  if (observer.others_hold_it()) {
+    if (auto finished = finish_table_repair(*store); !finished) return Failure(std::move(finished.error()));
+  }
   store->files_.commit_after(kDeferredBytesMax);
   if (options.defer_changes) return store;
   if (auto committed = store->commit(); !committed) return Failure(std::move(committed.error()));
@@ -65,10 +69,14 @@ Result<void> Store::open_parts(const std::string& path, const StoreOptions& opti
 
 Result<void> Store::open_items(StoreOptions options, StorageObserver& observer) {
   using Mode = LostRows::Mode;
-  const Mode mode = observer.others_hold_it() ? Mode::kRefuse : Mode::kCompactions;
-  auto lost = LostRows::open(*folder_, salvage_ != Salvage::kNone ? Mode::kAllReads : mode, observer);
+  auto lost = LostRows::open(*folder_, salvage_ != Salvage::kNone ? Mode::kAllReads : Mode::kCompactions, observer);
   if (!lost) return Failure(std::move(lost.error()));
   lost_rows_ = std::move(*lost);
+  if (salvage_ != Salvage::kNone || !observer.others_hold_it()) {
+    lost_rows_->report();
+  } else if (auto rewritten = lost_rows_->rewrite_released(); !rewritten) {
+    observer.damage_found(rewritten.error());
+  }
   options.items.lost_rows = lost_rows_.get();
   if (folder_->format() < kDataFormatStriped) options.stripes.count = 1;
   options.stripes.as_they_are = salvage_ == Salvage::kStripesAsTheyAre;

@@ -66,6 +66,7 @@ class Store {
   ItemStore& items() { return *items_; }
   ChangeLog& changes() { return *changes_; }
   const LostRows& lost_rows() const { return *lost_rows_; }
+  LostRows& lost_rows() { return *lost_rows_; }
   DataFolder& folder() { return *folder_; }
   // As found at the open, sorted by address.
   const std::vector<RecoveredReplica>& recovered() const { return recovered_; }

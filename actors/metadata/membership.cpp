@@ -33,12 +33,18 @@ bool runs_with_recorded_folder(const ClusterView& view, const cluster::NodeRecor
   return node.id == view.self() || (peer != nullptr && peer->identity.incarnation == node.incarnation);
 }
 
-// Why the cluster cannot do without the node's data folder. Empty: it can.
-std::string why_folder_is_needed(const ClusterView& view, model::NodeId node) {
-  const ClusterView::StatePtr state = view.state();
-  if (!state || !view.metadata.serving) return "the metadata has no leader at the moment";
-  if (!state->find(node)) return {};  // the command will be refused
-  return cluster::why_not_spared(*state, observe_folders(view, *state), node);
+// Replaces those of a node's damaged replicas that the cluster can do without.
+void replace_damaged_replicas(const ClusterView& view, const cluster::ClusterState& state,
+                              const cluster::AdministerRequest& request, net::Reply reply) {
+  using enum cluster::AdministerState;
+  cluster::SparedReplicas spared =
+      cluster::find_spared_replicas(state, observe_folders(view, state), request.node, request.replicas);
+  const cluster::AdministerReply progress{kUnderWay, spared.why, static_cast<uint32_t>(spared.waiting)};
+  // A command without partitions is submitted too. It confirms that this node still leads.
+  auto done = [progress, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
+    reply(cluster::encode(result.ok() ? progress : cluster::AdministerReply{kAgain, result.error().message, 0}));
+  };
+  view.metadata.submit(std::move(spared.command), std::move(done));
 }
 
 // Why the node cannot register yet. Empty: it can.
@@ -269,8 +275,16 @@ void answer_administer(const ClusterView& view, const SplitCoordinator& splits, 
   if (request->verb == cluster::AdministerVerb::kCancelDecommission)
     command = cluster::DecommissionNode{request->node, Phase::kCancel};
   if (request->verb == cluster::AdministerVerb::kCondemn) {
-    if (std::string why = why_folder_is_needed(view, request->node); !why.empty()) return ask_again(std::move(why));
-    command = cluster::CondemnFolder{request->node, request->incarnation};
+    const ClusterView::StatePtr state = view.state();
+    if (!state || !view.metadata.serving) return ask_again("the metadata has no leader at the moment");
+    // The command is refused for an unknown node or folder.
+    if (const cluster::NodeRecord* node = state->find(request->node)) {
+      if (!request->replicas.empty() && node->incarnation == request->incarnation)
+        return replace_damaged_replicas(view, *state, *request, std::move(reply));
+      std::string why = cluster::why_not_spared(*state, observe_folders(view, *state), request->node);
+      if (!why.empty()) return ask_again(std::move(why));
+    }
+    command = cluster::CondemnFolder{request->node, request->incarnation, state->allocated.replica};
   }
   if (request->concerns_moves()) command = cluster::PauseMoves{request->verb == cluster::AdministerVerb::kPauseMoves};
   if (request->verb == cluster::AdministerVerb::kReplace) {

@@ -97,7 +97,10 @@ struct NodeOptions {
   // In a cluster of several: the store is damaged, and marked so (storage/files/damage_mark.h). The process should start anew,
   // which gets everything from the others: at once where `serves` is false, else when it has ended in order. On any thread. Where
   // there is none the node keeps its store, and leads nothing.
+  // It is also called without a mark, when only a restart is missing to repair table files (storage/table_repair.h).
   std::function<void(bool serves)> store_damaged = nullptr;
+  // Damaged replicas that the cluster has replaced before this start. The stored metadata may still name them.
+  std::vector<model::ReplicaId> replaced_replicas = {};
   // What group 0 holds has changed, or is known for the first time: before any request hears of it. In a cluster of several not
   // before group 0 was heard since the start: what is on the disk may be old. One call at a time, which must not block.
   std::function<void(std::shared_ptr<const cluster::ClusterState>)> state_changed = nullptr;

@@ -7,10 +7,12 @@
 #include <utility>
 
 #include "actors/replica/turn_pass.h"
+#include "cluster/wire/administer_messages.h"
 #include "model/assert.h"
 #include "storage/files/damage_mark.h"
 #include "storage/files/env_memory.h"
 #include "storage/files/needed_build.h"
+#include "storage/table_repair.h"
 
 namespace stator::actors {
 namespace {
@@ -50,7 +52,8 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
     if (!raised.ok()) return model::Failure(raised.error().text());
   }
   // A marked folder is started only if the other nodes could not do without it.
-  if (auto why = storage::damage_mark(*files, folder)) observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
+  if (auto why = storage::damage_mark(*files, folder); why && storage::marked_replicas(*files, folder).empty())
+    observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
   const auto usable_bytes = [&store = *store] { return store.items().engine().spare_bytes(); };
   disk = std::make_unique<DiskGuard>(usable_bytes, options.disk_reserve_bytes);
   (void)disk->low();  // replicas use the result of the last check
@@ -125,14 +128,46 @@ cluster::Incarnation NodeStorage::incarnation() const {
   return incarnation;
 }
 
-void NodeStorage::give_up(const std::string& why, bool serves) const {
-  const auto marked = storage::mark_damaged(*files, store->folder().path(), why);
+void NodeStorage::give_up(const std::string& why, bool serves, const std::vector<model::ReplicaId>& only) const {
+  const auto marked = storage::mark_damaged(*files, store->folder().path(), why, only);
   if (!marked.ok()) spdlog::error("{}", marked.error().text());
   if (store_damaged_) store_damaged_(serves);
 }
 
 void NodeStorage::give_up_if_damaged() const {
-  if (const auto damage = observer.damage(); damage && replicated_) give_up(*damage, false);
+  const auto damage = observer.damage();
+  if (!damage || !replicated_) return;
+  const auto replicas = damaged_replicas();
+  const auto is_replaced = [this](model::ReplicaId id) { return std::ranges::count(replaced_replicas_, id) != 0; };
+  // If they were all replaced before this start, that has not helped.
+  if (!replicas.ok() || std::ranges::all_of(*replicas, is_replaced)) return give_up(*damage, false);
+  give_up(*damage, false, *replicas);
+}
+
+storage::Result<std::vector<model::ReplicaId>> NodeStorage::damaged_replicas() const {
+  const auto whole_folder = [](std::string why) {
+    return model::Failure(storage::Error{storage::ErrorCode::kCorruption, std::move(why), {}});
+  };
+  const std::set<std::string> tables = observer.damaged_tables();
+  if (tables.empty()) return whole_folder("The damage is not confined to a few table files");
+  for (const std::string& file : tables) {
+    if (auto examined = store->lost_rows().examine(file); !examined.ok()) return model::Failure(examined.error());
+  }
+  const auto found = storage::replicas_with_lost_rows(*store);
+  if (!found.ok()) return model::Failure(found.error());
+  if (found->size() > cluster::kDamagedReplicasMax) return whole_folder("Too many replicas have lost rows");
+  std::vector<model::ReplicaId> replicas;
+  for (const storage::ReplicaAddress& address : *found) {
+    if (!address.partition) return whole_folder("The cluster's metadata may have lost rows");
+    replicas.push_back(address.replica);
+  }
+  return replicas;
+}
+
+storage::Result<void> NodeStorage::restart_for_repair() const {
+  if (auto released = store->lost_rows().release_examined(); !released.ok()) return released;
+  store_damaged_(true);
+  return {};
 }
 
 }  // namespace stator::actors

@@ -27,7 +27,8 @@ class NodeStorage {
       : observer(metrics, options.cluster.has_value()),
         memory(options.memory ? options.memory : std::make_shared<NodeMemory>()),
         replicated_(options.cluster.has_value()),
-        store_damaged_(options.store_damaged) {}
+        store_damaged_(options.store_damaged),
+        replaced_replicas_(options.replaced_replicas) {}
 
   // Blocks. The error is a sentence for the operator.
   using ItemsSyncedCallback = std::function<void(const storage::Result<std::vector<storage::SyncedIndex>>&)>;
@@ -47,9 +48,14 @@ class NodeStorage {
   bool can_give_up() const { return store_damaged_ != nullptr; }
   // Marks the folder, so that the next start replaces it if the other nodes can do without it. `serves`: the node can go on until
   // then. Blocks.
-  void give_up(const std::string& why, bool serves) const;
-  // The same for a node that cannot go on, if it has found damage and has peers.
+  void give_up(const std::string& why, bool serves, const std::vector<model::ReplicaId>& only = {}) const;
+  // The same for a node that cannot go on, if it has found damage and has peers. If possible it gives up only some replicas.
   void give_up_if_damaged() const;
+  // The replicas that have to be replaced because of damaged table files (storage/table_repair.h). kCorruption if that is not
+  // enough, and the whole folder has to go. Blocks. REQUIRES: damage was found.
+  storage::Result<std::vector<model::ReplicaId>> damaged_replicas() const;
+  // Restarts the process, which rewrites the damaged table files. Blocks. REQUIRES: can_give_up().
+  storage::Result<void> restart_for_repair() const;
 
   StoreObserver observer;
   const std::shared_ptr<NodeMemory> memory;
@@ -70,6 +76,7 @@ class NodeStorage {
 
   const bool replicated_;
   const std::function<void(bool)> store_damaged_;
+  const std::vector<model::ReplicaId> replaced_replicas_;
 };
 
 }  // namespace stator::actors

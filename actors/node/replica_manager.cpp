@@ -188,6 +188,8 @@ void ReplicaManager::open_in_background(const std::shared_ptr<const HeldReplicas
     if (at + kQueuedOpensMax < all->size()) open_in_background(all, at + kQueuedOpensMax);
     const auto& [partition, table] = (*all)[at];
     const cluster::ReplicaPlace* place = place_on(view_.self(), partition);
+    // A later state has its successor, and delete_leftovers() deletes it.
+    if (std::ranges::count(options_.replaced_replicas, place->id) != 0) return view_.replicas.give_up(partition.id);
     auto stored = parts_.storage.store->replica({partition.id, place->id});
     if (!stored.ok()) return start_partition(partition, model::Failure(stored.error()), table);
     const bool known = stored->log || stored->state;

@@ -9,6 +9,7 @@ namespace stator::actors {
 namespace {
 
 constexpr size_t kSaidMax = 100;
+constexpr size_t kDamagedTablesMax = 100;  // with more, the whole store counts as damaged
 
 }  // namespace
 
@@ -33,18 +34,29 @@ void StoreObserver::handle_failed(const char* part, const storage::Error& why) {
   failed_.store(true, std::memory_order_release);
 }
 
-void StoreObserver::damage_found(const storage::Error& damage) {
+std::set<std::string> StoreObserver::damaged_tables() const {
+  const auto found = findings_.get();
+  return found->beyond_tables ? std::set<std::string>() : found->tables;
+}
+
+void StoreObserver::damage_found(const storage::Error& damage) { record_damage(damage, {}); }
+
+void StoreObserver::table_damaged(const storage::Error& damage, const std::string& file) { record_damage(damage, file); }
+
+void StoreObserver::record_damage(const storage::Error& damage, const std::string& file) {
   metrics_.storage_damage_total.Increment();
   const std::string text = damage.text();
   bool is_new = false;
   findings_.update([&](Findings& found) {
     if (found.damage.empty()) found.damage = text;
+    if (!file.empty() && !found.beyond_tables) found.tables.insert(file);
+    if (file.empty() || found.tables.size() > kDamagedTablesMax) found.beyond_tables = true;
     is_new = found.said.size() < kSaidMax && found.said.insert(text).second;
   });
   damaged_.store(true, std::memory_order_release);
   if (!is_new) return;
   spdlog::critical("{}. {}", text,
-                   replicated_ ? "If the cluster has other nodes, this one no longer leads any partition, and "
+                   replicated_ ? "If the cluster has other nodes, this one no longer leads any partition, and what is damaged "
                                  "is rebuilt from its peers as soon as they can spare it. Otherwise reads of damaged data "
                                  "fail: use `stator cluster recover`"
                                : "There is no other copy: reads of damaged data fail. Stop the server and run "

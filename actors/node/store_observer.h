@@ -24,10 +24,13 @@ class StoreObserver final : public storage::StorageObserver {
   // The first damage that was not mended by itself, as a sentence.
   std::optional<std::string> damage() const;
   bool damaged() const { return damaged_.load(std::memory_order_acquire); }
+  // The damaged table files of items/. Empty if there is other damage too, or none.
+  std::set<std::string> damaged_tables() const;
 
   void log_sync(double seconds, uint64_t submissions, uint64_t entries, uint64_t bytes) override;
   void handle_failed(const char* part, const storage::Error& why) override;
   void damage_found(const storage::Error& damage) override;
+  void table_damaged(const storage::Error& damage, const std::string& file) override;
   void damage_mended(const storage::Error& damage) override;
   void rows_kept(const storage::Error& why) override;
   bool others_hold_it() const override { return replicated_; }
@@ -35,6 +38,9 @@ class StoreObserver final : public storage::StorageObserver {
   void scrub_done() override;
 
  private:
+  // `file` is empty unless the damage is confined to that table file.
+  void record_damage(const storage::Error& damage, const std::string& file);
+
   monitoring::Metrics& metrics_;
   const bool replicated_;
   std::atomic<bool> failed_{false};
@@ -43,6 +49,8 @@ class StoreObserver final : public storage::StorageObserver {
     std::string failure;         // the first
     std::string damage;          // the first
     std::set<std::string> said;  // what was logged; at most kSaidMax
+    std::set<std::string> tables;
+    bool beyond_tables = false;
   };
   os::Published<Findings> findings_;
 };

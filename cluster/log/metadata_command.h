@@ -69,6 +69,16 @@ struct PauseMoves {
 struct CondemnFolder {
   model::NodeId node;
   Incarnation incarnation{};
+  uint64_t next_replica = 0;  // as for the next command; 0: it is not compared
+};
+// The node's replicas of these partitions have lost rows. Each is replaced in the wish by one with a fresh id, `late`.
+// ServiceUnavailable: another node's folder is condemned, or `next_replica` is outdated.
+struct ReplaceReplicas {
+  model::NodeId node;
+  std::vector<model::PartitionId> partitions;
+  // Allocated::replica of the state that was checked. It rises with every replacement, so two nodes cannot each give up a
+  // replica because the other one had a copy.
+  uint64_t next_replica = 0;
 };
 
 // --- what group 0's leader finds (rebalance.h); nothing where it is so, or makes no sense any more ---
@@ -125,6 +135,6 @@ struct ForgetTable {
 
 using MetadataCommand = std::variant<Bootstrap, RegisterNode, DecommissionNode, FinalizeVersion, SetAway, RemoveNode,
                                      MoveReplica, DropReplica, PreferLeader, CondemnFolder, SplitPartition, FinishSplit,
-                                     ForgetTable, PauseMoves, ChooseVoters>;
+                                     ForgetTable, PauseMoves, ChooseVoters, ReplaceReplicas>;
 
 }  // namespace stator::cluster

@@ -4,7 +4,9 @@
 //
 //   CondemnFolder ──▶ NodeRecord::condemned: this one may be wiped, no other may ──▶ RegisterNode of the new folder: no more
 //
-// From then on the groups say that they are not whole yet, and why_not_spared() holds the next one back. Pure.
+// From then on the groups say that they are not whole yet, and why_not_spared() holds the next one back.
+//
+// If only some replicas have lost rows, ReplaceReplicas gives those new ids under the same conditions, and the folder stays. Pure.
 #pragma once
 
 #include <string>
@@ -13,6 +15,7 @@
 #include "api/error.h"
 #include "cluster/log/log_entry.h"
 #include "cluster/log/metadata_command.h"
+#include "cluster/metadata/placement.h"
 #include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
@@ -21,7 +24,18 @@ namespace stator::cluster {
 // reached with the folder that `state` names. REQUIRES: `node` is in `state`.
 std::string why_not_spared(const ClusterState& state, const Sight& sight, model::NodeId node);
 
-// What the command changes (metadata_command.h).
+struct SparedReplicas {
+  ReplaceReplicas command;  // for some or all of those that the cluster can do without
+  size_t waiting = 0;       // the others that the node still has
+  std::string why;          // one of those has to wait
+};
+// Which of a node's damaged replicas can be replaced now. `sight` is as for why_not_spared().
+SparedReplicas find_spared_replicas(const ClusterState& state, const Sight& sight, model::NodeId node,
+                                    const std::vector<model::ReplicaId>& damaged);
+
+// What the commands change (metadata_command.h).
 api::Result<std::vector<MetadataChange>> plan_condemnation(const ClusterState& state, const CondemnFolder& command);
+api::Result<std::vector<MetadataChange>> plan_replacement(const ClusterState& state, const ReplaceReplicas& command,
+                                                          const LiveNodes& live);
 
 }  // namespace stator::cluster

@@ -202,6 +202,7 @@ Changes plan_command(const ClusterState& state, const MetadataCommand& command, 
   if (const auto* bootstrap = std::get_if<Bootstrap>(&command)) return plan(state, *bootstrap);
   if (const auto* node = std::get_if<RegisterNode>(&command)) return plan(state, *node, live);
   if (const auto* folder = std::get_if<CondemnFolder>(&command)) return plan_condemnation(state, *folder);
+  if (const auto* replicas = std::get_if<ReplaceReplicas>(&command)) return plan_replacement(state, *replicas, live);
   if (const auto* split = std::get_if<SplitPartition>(&command)) return plan_split(state, *split, live);
   if (const auto* split = std::get_if<FinishSplit>(&command)) return plan_split(state, *split);
   if (const auto* table = std::get_if<ForgetTable>(&command)) return plan(state, *table);

@@ -27,6 +27,10 @@ std::string encode(const AdministerRequest& request) {
   if (!request.table.empty()) out.setTable(data_of(request.table));
   out.setPartitions(request.partitions);
   out.setFollows(request.follows);
+  if (!request.replicas.empty()) {
+    auto replicas = out.initReplicas(static_cast<unsigned>(request.replicas.size()));
+    for (unsigned i = 0; i < replicas.size(); ++i) replicas.set(i, request.replicas[i].value);
+  }
   return flatten(message);
 }
 
@@ -55,6 +59,8 @@ InitMessage<AdministerRequest> decode_administer_request(std::string_view body) 
           const std::string_view incarnation = view_of(in.getIncarnation());
           known = request.node && incarnation.size() == request.incarnation.size();
           if (known) std::copy(incarnation.begin(), incarnation.end(), request.incarnation.begin());
+          if (in.getReplicas().size() > kDamagedReplicasMax) return model::Failure(InitMessageError::kMalformed);
+          for (const uint64_t replica : in.getReplicas()) request.replicas.emplace_back(replica);
         }
         if (!known) return model::Failure(InitMessageError::kMalformed);
         return request;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/wire/init_messages.h"
 #include "model/ids.h"
@@ -15,6 +16,7 @@ namespace stator::cluster {
 inline constexpr uint16_t kAdminister = 35;  // an AdministerRequest; answered with an AdministerReply
 
 inline constexpr size_t kTableTextMax = 511;  // two names of 255 and a slash
+inline constexpr size_t kDamagedReplicasMax = 1'000;
 
 // On the wire: never reuse a number.
 enum class AdministerVerb : uint8_t {
@@ -38,6 +40,9 @@ struct AdministerRequest {
   uint32_t partitions = 0;    // kSplit: that it is to have, at least; 0: how many has it?
   // The command was accepted before, and this only asks for its progress. So it does not undo a cancellation.
   bool follows = false;
+  // kCondemn: it is enough to replace these, at most kDamagedReplicasMax. The reply is then kUnderWay, with the number of those
+  // that are not replaced yet. A leader that does not know this field condemns the whole folder.
+  std::vector<model::ReplicaId> replicas = {};
   bool concerns_drain() const { return verb == AdministerVerb::kDrain || verb == AdministerVerb::kUndrain; }
   bool concerns_moves() const { return verb == AdministerVerb::kPauseMoves || verb == AdministerVerb::kResumeMoves; }
   bool operator==(const AdministerRequest&) const = default;

@@ -70,9 +70,10 @@ StoreReplaced ask(const Question& question, std::string_view version, const Secu
     const net::LinkAddress& peer = question.peers[turn % question.peers.size()];
     auto reply = (*transport)->administer(peer, question.request);
     if (reply && reply->state == State::kDone) return StoreReplaced::kWiped;
+    if (reply && reply->state == State::kUnderWay && reply->left == 0) return StoreReplaced::kSound;
     if (reply && reply->state == State::kRefused) return refused(reply->text);
     const std::string text = reply ? reply->text : net::to_string(peer) + " does not answer";
-    if (text != told) spdlog::warn("the damaged data folder is kept for now: {}", text);
+    if (text != told && !text.empty()) spdlog::warn("the damaged data folder is kept for now: {}", text);
     told = text;
     if (server_stop_signal_came(kAskAgain)) return StoreReplaced::kStopped;
   }
@@ -81,7 +82,8 @@ StoreReplaced ask(const Question& question, std::string_view version, const Secu
 
 }  // namespace
 
-StoreReplaced replace_damaged_store(storage::FileSystem& files, ServeConfig& config, std::string_view version) {
+StoreReplaced replace_damaged_store(storage::FileSystem& files, ServeConfig& config, std::string_view version,
+                                    std::vector<model::ReplicaId>& replaced) {
   // The last process may have been killed while it wiped the folder, or before it was back in the cluster.
   auto former = storage::read_former_cluster(files, config.data_dir);
   const bool begun = !former || former->has_value();
@@ -96,8 +98,14 @@ StoreReplaced replace_damaged_store(storage::FileSystem& files, ServeConfig& con
   auto asked = make_question(**folder, config);
   if (!asked) return refused(asked.error());
   if (damage) {
-    spdlog::error("the data folder is damaged: asking the cluster for permission to replace it. {}", *damage);
+    asked->request.replicas = storage::marked_replicas(files, config.data_dir);
+    spdlog::error("the data folder is damaged: asking the cluster for permission to replace {}. {}",
+                  asked->request.replicas.empty() ? "it" : "the replicas that lost rows", *damage);
     const StoreReplaced answer = ask(*asked, version, config.security);
+    if (answer == StoreReplaced::kSound) {
+      replaced = asked->request.replicas;
+      if (auto removed = storage::remove_damage_mark(files, config.data_dir); !removed) return refused(removed.error().text());
+    }
     if (answer != StoreReplaced::kWiped) return answer;
     if (auto kept = storage::keep_former_cluster(files, config.data_dir, asked->file); !kept) return refused(kept.error().text());
     if (auto wiped = (*folder)->wipe(); !wiped) return refused(wiped.error().text());

@@ -140,7 +140,7 @@ class ServerProcess {
     if (!started && lacked_key_file_ && keeper_ && keeper_->lacks(model::Protection::kAuth)) discard_new_master_key(config_);
     if (!started) return print_error(started.error());
     if (start_anew_.wanted()) {
-      spdlog::warn("restarting without the damaged data folder");
+      spdlog::warn("restarting to get rid of the damaged data");
       restart_process(kStoreFailed);
     }
     if (lacks_encryption_) return end_without_encryption();
@@ -163,7 +163,7 @@ class ServerProcess {
     if (!config_.in_memory) storage::make_private_if_empty(config_.data_dir);
     if (config_.cluster) {
       if (const auto why = why_replaced(*disk_, config_.data_dir)) return model::Failure(*why);
-      replaced_ = replace_damaged_store(*disk_, config_, version_);
+      replaced_ = replace_damaged_store(*disk_, config_, version_, node_options_.replaced_replicas);
     }
     if (replaced_ == StoreReplaced::kStopped) return {};
     if (replaced_ == StoreReplaced::kWiped) metrics_.storage_damage_total.Increment();  // it was met before this start

@@ -212,8 +212,13 @@ uint64_t Engine::approximate_bytes(std::string_view from, std::string_view to) c
 
 Error Engine::read_error(const leveldb::Status& status) const {
   Error error = to_error(status, std::string("A read of ") + options_.name + "/ failed", path_);
-  if (is_damage(status)) tell_damage(error);
+  if (is_damage(status)) tell_damage(error, status);
   return error;
+}
+
+void Engine::tell_damage(const Error& damage, const leveldb::Status& status) const {
+  const std::string file = options_.lost_rows != nullptr ? table_named_by(status, path_) : std::string();
+  file.empty() ? observer_.damage_found(damage) : observer_.table_damaged(damage, file);
 }
 
 }  // namespace stator::storage

@@ -101,6 +101,8 @@ class Engine {
   Error read_error(const leveldb::Status& status) const;
   // A row whose own checksum is wrong, or whose content makes no sense.
   void tell_damage(const Error& damage) const { observer_.damage_found(damage); }
+  // The same for the status of a failed read, which may name a table file.
+  void tell_damage(const Error& damage, const leveldb::Status& status) const;
   void tell_rows_kept(const Error& why) const { observer_.rows_kept(why); }
   bool others_hold_it() const { return observer_.others_hold_it(); }
   DatabaseEnv& env() { return *env_; }

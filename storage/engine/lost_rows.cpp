@@ -1,8 +1,10 @@
 // The file LOST is one record in the framing of LevelDB's logs. For each range it has three strings, each after its length as a
-// big-endian u64: the table file's path from the store's folder, the first key and the last key.
+// big-endian u64: the table file's path from the store's folder, the first key and the last key. A range after all keys
+// says that its file is released.
 #include "storage/engine/lost_rows.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/engine/key_layout.h"
 #include "storage/engine/stripes.h"
@@ -18,6 +20,11 @@ constexpr size_t kLostRangesMax = 1'000;
 
 Error error_of(const LostRange& range) {
   return {ErrorCode::kCorruption, "Rows of items/ were lost in a damaged file", range.file};
+}
+
+LostRange release_of(const std::string& file) {
+  const std::string after_all_keys(32, '\xff');
+  return {file, after_all_keys, after_all_keys};
 }
 
 bool take_lost_string(std::string_view& in, std::string& out) {
@@ -41,7 +48,6 @@ Result<std::unique_ptr<LostRows>> LostRows::open(DataFolder& folder, Mode mode, 
   }
   lost->any_ = !lost->ranges_.empty();
   lock.unlock();
-  lost->report();
   return lost;
 }
 
@@ -97,38 +103,111 @@ std::optional<Error> LostRows::refusal(const std::string& database, std::string_
   const auto range = salvages_all_reads() ? std::nullopt : find(database, first, last);
   // Every write replaces the write mark, and an old one is noticed when the stripes are compared.
   if (!range || first == write_mark_key()) return std::nullopt;
-  observer_.damage_found(error_of(*range));
+  observer_.table_damaged(error_of(*range), range->file);
   return error_of(*range);
 }
 
 size_t LostRows::report() const {
   const os::MutexLock lock(mutex_);
-  for (const LostRange& range : ranges_) observer_.damage_found(error_of(range));
+  for (const LostRange& range : ranges_) observer_.table_damaged(error_of(range), range.file);
   return ranges_.size();
+}
+
+std::vector<LostRange> LostRows::ranges() const {
+  const os::MutexLock lock(mutex_);
+  return ranges_;
 }
 
 bool LostRows::applies() const { return mode_ == Mode::kAllReads || (mode_ == Mode::kCompactions && in_background_thread()); }
 
-bool LostRows::accept(const std::vector<LostRange>& ranges) {
-  const os::MutexLock lock(mutex_);
+Result<void> LostRows::add(const std::vector<LostRange>& ranges) {
   std::vector<LostRange> all = ranges_;
   for (const LostRange& range : ranges) {
     // Without the states of the partitions nothing can be written anyway.
     const bool has_states = directory_of(range.file) == folder_.items_path() && range.first < space_prefix(SpaceId(1));
-    if (has_states && !salvages_all_reads()) return false;
+    if (has_states && !salvages_all_reads())
+      return Failure(Error{ErrorCode::kCorruption, "The states of partitions were lost in a damaged file", range.file});
     if (std::ranges::find(all, range) == all.end()) all.push_back(range);
   }
-  if (!salvages_all_reads() && (all.size() > kLostRangesMax || !save(all))) return false;
+  if (all.size() == ranges_.size()) return {};
+  if (!salvages_all_reads()) {
+    if (all.size() > kLostRangesMax) return Failure(Error{ErrorCode::kCorruption, "Too many blocks are damaged", path()});
+    if (auto saved = save(all); !saved) return saved;
+  }
   ranges_ = std::move(all);
   any_ = true;
-  observer_.damage_found(error_of(ranges.front()));
+  return {};
+}
+
+bool LostRows::accept(const std::vector<LostRange>& ranges) {
+  const os::MutexLock lock(mutex_);
+  if (!add(ranges)) return false;
+  observer_.table_damaged(error_of(ranges.front()), ranges.front().file);
   return true;
 }
 
 void LostRows::bit_corrected(const std::string& file) {
   const Error damage{ErrorCode::kCorruption, "A table file has a flipped bit", file};
   // Only the reads that salvage are followed by a new file.
-  applies() ? observer_.damage_mended(damage) : observer_.damage_found(damage);
+  applies() ? observer_.damage_mended(damage) : observer_.table_damaged(damage, file);
+}
+
+Result<void> LostRows::examine(const std::string& file) {
+  {
+    const os::MutexLock lock(mutex_);
+    if (examined_.contains(file)) return {};
+    // Otherwise a disk that keeps nothing would restart the process for ever.
+    if (repaired_.contains(file))
+      return Failure(Error{ErrorCode::kCorruption, "A table file is damaged again after its repair", file});
+  }
+  const auto found = find_lost_ranges(folder_.files(), file);
+  if (!found) return Failure(found.error());
+  const os::MutexLock lock(mutex_);
+  if (auto added = add(*found); !added) return added;
+  examined_.insert(file);
+  return {};
+}
+
+Result<void> LostRows::release_examined() {
+  const os::MutexLock lock(mutex_);
+  std::vector<LostRange> releases;
+  for (const std::string& file : examined_) releases.push_back(release_of(file));
+  return add(releases);
+}
+
+Result<void> LostRows::rewrite_released() {
+  const auto record = [this](const std::vector<LostRange>& found) {
+    const os::MutexLock lock(mutex_);
+    return add(found);
+  };
+  for (const LostRange& range : ranges()) {
+    if (range != release_of(range.file)) continue;
+    if (auto rewritten = rewrite_table(folder_.files(), range.file, record); !rewritten) return rewritten;
+    const os::MutexLock lock(mutex_);
+    rewritten_.insert(range.file);
+  }
+  return {};
+}
+
+Result<void> LostRows::forget_rewritten() {
+  const os::MutexLock lock(mutex_);
+  if (rewritten_.empty()) return {};
+  std::vector<LostRange> rest;
+  for (const LostRange& range : ranges_) {
+    if (!rewritten_.contains(range.file)) rest.push_back(range);
+  }
+  // FORMAT comes first, because it would take a missing list for damage.
+  if (auto saved = rest.empty() ? folder_.mark_lost_rows(false) : save(rest); !saved) return saved;
+  if (rest.empty()) {
+    leveldb::Status removed = folder_.files().RemoveFile(path());
+    if (removed.ok()) removed = folder_.files().sync_directory(folder_.items_path());
+    if (!removed.ok()) return Failure(to_error(removed, "Cannot remove a file of the data folder", path()));
+  }
+  ranges_ = std::move(rest);
+  any_ = !ranges_.empty();
+  repaired_ = std::exchange(rewritten_, {});
+  for (const std::string& file : repaired_) observer_.damage_mended({ErrorCode::kCorruption, "A table file was damaged", file});
+  return {};
 }
 
 }  // namespace stator::storage

@@ -34,7 +34,7 @@ Result<void> SpaceCheck::step() {
   if (!current) return Failure(current.error());
   if (current->contains(table.key())) {
     Error error = to_error(read, "A table file cannot be read", path);
-    if (is_damage(read)) stripe.tell_damage(error);
+    if (is_damage(read)) stripe.tell_damage(error, read);
     return Failure(std::move(error));
   }
   std::erase_if(unread, [&](const auto& one) { return !current->contains(one.first); });

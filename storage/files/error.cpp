@@ -59,6 +59,16 @@ bool is_damage(const leveldb::Status& status) {
   return status.IsCorruption() || status.ToString().find("Input/output error") != std::string::npos;
 }
 
+std::string table_named_by(const leveldb::Status& status, const std::string& database) {
+  constexpr std::string_view kSuffix = ".ldb";
+  const std::string text = status.ToString();
+  const size_t begin = text.find(database + "/");
+  if (begin == std::string::npos) return {};
+  const size_t suffix = text.find_first_not_of("0123456789", begin + database.size() + 1);
+  if (suffix == std::string::npos || text.compare(suffix, kSuffix.size(), kSuffix) != 0) return {};
+  return text.substr(begin, suffix + kSuffix.size() - begin);
+}
+
 bool is_missing_file(const leveldb::Status& status) {
   return status.IsNotFound() || status.ToString().find("File not found") != std::string::npos;
 }

@@ -162,10 +162,10 @@ Result<void> DataFolder::check_format() {
                        file});
 }
 
-Result<void> DataFolder::mark_lost_rows() {
-  if (lost_rows_) return {};
-  auto written = write_durably(files_, path_ + "/FORMAT", data_format_text(format_, true));
-  lost_rows_ = written.ok();
+Result<void> DataFolder::mark_lost_rows(bool lost) {
+  if (lost_rows_ == lost) return {};
+  auto written = write_durably(files_, path_ + "/FORMAT", data_format_text(format_, lost));
+  if (written) lost_rows_ = lost;
   return written;
 }
 

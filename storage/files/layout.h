@@ -11,6 +11,7 @@
 //   DIR/stores/0/changes what streams are read from (change_log.h)
 //   DIR/stores/0/vectors the saved graphs of vector indexes, if there are any (graph_files.h)
 //   DIR/stores/SYNCED    how much of the Raft log's open segment was synced (synced_mark.h)
+//   DIR/stores/SCRUB     where the scrub goes on after a restart (scrubber.h)
 //   DIR/master.key       seals secrets where the operator gives no other key (server/settings/master_key_source.h)
 //   DIR/audit.log        and audit.log.N: the audit log (monitoring/audit_log.h)
 //   DIR/stator.log       what the process printed, where `stator cluster` started it
@@ -47,7 +48,7 @@ class DataFolder {
   Result<void> prepare_for_format(uint32_t format);
   // Whether FORMAT says that the store has a list of lost rows. Both are called by that list alone, one at a time.
   bool has_lost_rows() const { return lost_rows_; }
-  Result<void> mark_lost_rows();
+  Result<void> mark_lost_rows(bool lost = true);
   std::string log_path(uint32_t store = 0) const;
   std::string items_path(uint32_t store = 0) const;
   std::string changes_path(uint32_t store = 0) const;

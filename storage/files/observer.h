@@ -28,6 +28,8 @@ class StorageObserver {
   // What was stored is damaged: a read met it, or a scrub. The error names the file or the row. The same damage may be told
   // often.
   virtual void damage_found(const Error& /*damage*/) {}
+  // The same for damage that is confined to `file`, a table file of items/, which can be repaired (storage/table_repair.h).
+  virtual void table_damaged(const Error& damage, const std::string& /*file*/) { damage_found(damage); }
   // Dropped rows stay on disk until the next start, since they could not be read.
   virtual void rows_kept(const Error& /*why*/) {}
   // Whether others have what is damaged here: then who asked for it is sent to them.

@@ -3,10 +3,12 @@
 // flipped bit. A read that salvages gets an empty block for any other bad one, once the policy has recorded its range of keys.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "storage/files/env.h"
+#include "storage/files/error.h"
 
 namespace stator::storage {
 
@@ -34,5 +36,14 @@ class SalvagePolicy {
 // Takes the place of NewRandomAccessFile for a table. `files` and `policy` outlive the file.
 leveldb::Status open_salvaged_table(FileSystem& files, const std::string& path, SalvagePolicy& policy,
                                     leveldb::RandomAccessFile** file);
+
+// Reads a whole table, and returns the ranges of its bad blocks. There are none if the database does not list the file.
+Result<std::vector<LostRange>> find_lost_ranges(FileSystem& files, const std::string& path);
+
+// Atomically replaces a table with an intact one of the same size, so that the MANIFEST stays valid. Flipped bits are corrected,
+// bad blocks become empty, and the filter is left out. `record` gets the ranges of the bad blocks first, and may refuse them.
+// Does nothing if the database does not list the file. REQUIRES: the database is closed.
+Result<void> rewrite_table(FileSystem& files, const std::string& path,
+                           const std::function<Result<void>(const std::vector<LostRange>&)>& record);
 
 }  // namespace stator::storage
