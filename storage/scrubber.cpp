@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "model/text.h"
+#include "storage/files/durable_file.h"
 #include "storage/files/manifest.h"
 #include "storage/files/table_seal.h"
 #include "storage/files/thread_name.h"
@@ -24,13 +26,27 @@ using Clock = std::chrono::steady_clock;
 // The end of a record that is being written comes within moments: what is still missing then is missing.
 constexpr std::chrono::milliseconds kSecondLook{1'000};
 
-// Of this thread alone, as Linux has it. Where it is not allowed the pace has to do.
+constexpr std::chrono::seconds kPositionSaveInterval{5};
+constexpr uint64_t kPositionRoomBytes = 1024 * 1024;  // on a fuller disk the write might wait for room
+
+// Of this thread alone, as Linux has it. Where it is not allowed the pace has to do. The disk's priority follows from it. The
+// disk's idle class is not used: it may starve, and a repair holds locks that writers need.
 void step_back() {
   constexpr int kLowest = 19;
-  constexpr int kOneThread = 1, kIdleClass = 3 << 13;  // ioprio_set(2)
-  const long thread = ::syscall(SYS_gettid);
-  (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(thread), kLowest);
-  (void)::syscall(SYS_ioprio_set, kOneThread, 0, kIdleClass);
+  (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::syscall(SYS_gettid)), kLowest);
+}
+
+// The files of a database with their numbers, the newest first. Those without a number have 0.
+std::vector<std::pair<uint64_t, std::string>> files_by_age(Engine& database) {
+  std::vector<std::string> names;
+  (void)database.env().GetChildren(database.path(), &names);
+  std::vector<std::pair<uint64_t, std::string>> files;
+  for (const std::string& name : names) {
+    const size_t digits = std::min(name.find_first_of("0123456789"), name.size());
+    files.emplace_back(model::leading_number<uint64_t>(std::string_view(name).substr(digits)).value_or(0), name);
+  }
+  std::sort(files.rbegin(), files.rend());
+  return files;
 }
 
 // The first file that the MANIFEST needs and the folder lacks.
@@ -84,24 +100,73 @@ void Scrubber::stop() {
 }
 
 size_t Scrubber::pass() {
-  return look_at_all([this](size_t bytes) {
+  const auto at_once = [this](size_t bytes) {
     observer_.scrubbed(bytes);
     return true;
-  });
+  };
+  return look_at_all(at_once, [](const Position&) { return true; });
 }
 
 void Scrubber::run() {
+  std::optional<Position> resume_at = load_position();
+  std::optional<Position> current;
+  bool is_saved = resume_at.has_value();
+  Clock::time_point saved_at = Clock::now();
+  const IsDue is_due = [&](const Position& next) {
+    if (resume_at && (next.part == resume_at->part ? next.file > resume_at->file : next.part < resume_at->part)) return false;
+    if (!wait({})) return false;
+    current = next;
+    if (Clock::now() - saved_at < kPositionSaveInterval) return true;
+    save_position(current);
+    is_saved = true;
+    saved_at = Clock::now();
+    return true;
+  };
   std::unique_lock lock(mutex_);
   while (!stopping_) {
     const bool hurried = hurry_;
     lock.unlock();
-    look_at_all([this](size_t bytes) { return wait_for_turn(bytes); });
+    look_at_all([this](size_t bytes) { return wait_for_turn(bytes); }, is_due);
+    if (!wait({})) {
+      if (current) save_position(current);
+      return;
+    }
+    current.reset();
+    if (std::exchange(is_saved, false)) save_position(std::nullopt);
     lock.lock();
-    if (stopping_) return;
+    // That was only the rest of a pass. A whole one follows at once.
+    if (std::exchange(resume_at, std::nullopt)) continue;
     observer_.scrub_done();
     if (hurried) hurry_ = false;
     changed_.wait_for(lock, kScrubPause, [this] { return stopping_ || hurry_; });
+    saved_at = Clock::now();
   }
+}
+
+std::string Scrubber::position_path() const { return store_.folder().path() + "/stores/SCRUB"; }
+
+// The file is one line of four numbers. If it cannot be read, the scrub begins at the start.
+std::optional<Scrubber::Position> Scrubber::load_position() const {
+  FileSystem& files = store_.folder().files();
+  std::string text;
+  if (!files.FileExists(position_path()) || !leveldb::ReadFileToString(&files, position_path(), &text).ok()) return std::nullopt;
+  std::vector<uint64_t> numbers;
+  for (const std::string_view word : model::split(model::trimmed(text, "\n"), ' ')) {
+    if (const auto number = model::to_number<uint64_t>(word)) numbers.push_back(*number);
+  }
+  if (numbers.size() != 4) return std::nullopt;
+  return Position{numbers[0], {numbers[1], numbers[2], numbers[3]}};
+}
+
+// It is not synced, which would delay the syncs of writers. Losing it only repeats some reading.
+void Scrubber::save_position(const std::optional<Position>& position) const {
+  FileSystem& files = store_.folder().files();
+  if (!position) return (void)files.RemoveFile(position_path());
+  if (files.free_bytes(store_.folder().path()) < kPositionRoomBytes) return;
+  std::string text = std::to_string(position->part);
+  for (const uint64_t number : position->file) text += " " + std::to_string(number);
+  const std::string temporary = position_path() + std::string(kTemporarySuffix);
+  if (leveldb::WriteStringToFile(&files, text + "\n", temporary).ok()) (void)files.RenameFile(temporary, position_path());
 }
 
 // False: it is to end.
@@ -121,23 +186,26 @@ bool Scrubber::wait(Clock::duration time) {
   return !changed_.wait_for(lock, time, [this] { return stopping_; });
 }
 
-size_t Scrubber::look_at_all(const Pace& pace) {
-  size_t damaged = store_.log().scrub(pace) + store_.lost_rows().report();
+size_t Scrubber::look_at_all(const Pace& pace, const IsDue& is_due) {
+  uint64_t part = 0;
+  size_t damaged = store_.lost_rows().report();
+  if (is_due({part})) damaged += store_.log().scrub(pace);
   std::vector<Engine*> databases;
   if (Engine* log = store_.log().database()) databases.push_back(log);
   StripedEngine& items = store_.items().engine();
   for (size_t i = 0; i < items.stripes(); ++i) databases.push_back(&items.stripe(i));
   for (Engine* database : databases) {
-    std::vector<std::string> names;
-    if (!database->env().GetChildren(database->path(), &names).ok()) continue;
-    std::sort(names.begin(), names.end());
-    for (const std::string& name : names) {
-      if (!wait({})) return damaged;
-      damaged += look_at(*database, name, pace);
+    ++part;
+    for (const auto& [number, name] : files_by_age(*database)) {
+      if (is_due({part, {number}})) damaged += look_at(*database, name, pace);
     }
-    damaged += look_for_missing(*database);
+    if (is_due({part})) damaged += look_for_missing(*database);
   }
-  return damaged + store_.changes().scrub(pace) + GraphFiles(store_.folder(), observer_).scrub(pace);
+  ++part;
+  damaged += store_.changes().scrub(
+      pace, [&](ChangesId id, raft::Index first) { return is_due({part, {id.partition.value, id.number, first}}); });
+  if (is_due({++part})) damaged += GraphFiles(store_.folder(), observer_).scrub(pace);
+  return damaged;
 }
 
 // A compaction may delete a file after the MANIFEST was read, so it has to be missed twice.

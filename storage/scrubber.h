@@ -1,16 +1,22 @@
 // Scrubber: reads everything that a store holds on disk again and again, slowly, so that damage is found while there are
 // other copies, and not when the row is needed. A thread of its own with the lowest priority for processor and disk.
 //
+// It saves its position in DIR/stores/SCRUB, and goes on from there after a restart. Files are read from the newest to the oldest,
+// so those that are written meanwhile do not prolong a pass.
+//
 // Tables are compared with their seals. Write-ahead logs are looked at too: what is damaged there is still in memory, and is
 // written again at once. A Raft log in segments checks and repairs its own files (LogStore::scrub),
 // and the change logs check theirs.
 // Whether a row makes sense is not looked at: each has a checksum of its own, which every read compares.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 
@@ -40,9 +46,20 @@ class Scrubber {
   size_t pass();
 
  private:
+  // The parts of the store are numbered in the order of a pass. Within a part, files come in descending order.
+  struct Position {
+    uint64_t part = 0;
+    std::array<uint64_t, 3> file{};
+  };
+  // Is asked before each file; false skips it.
+  using IsDue = std::function<bool(const Position&)>;
+
   void run();
+  std::string position_path() const;
+  std::optional<Position> load_position() const;
+  void save_position(const std::optional<Position>& position) const;
   bool wait_for_turn(size_t bytes);
-  size_t look_at_all(const Pace& pace);
+  size_t look_at_all(const Pace& pace, const IsDue& is_due);
   size_t look_at(Engine& database, const std::string& name, const Pace& pace);
   size_t look_at_records(Engine& database, const std::string& path, const Pace& pace);
   size_t look_for_missing(Engine& database);

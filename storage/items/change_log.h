@@ -127,8 +127,9 @@ class ChangeLog final : public LogKeeper {
   uint64_t bytes(model::PartitionId partition) const;
   uint64_t bytes_max() const { return options_.bytes_max; }
 
-  // Reads all files, and tells the observer of those that are damaged. Returns their number.
-  size_t scrub(const Pace& pace);
+  // Reads all files, and tells the observer of those that are damaged. Returns their number. It goes through them in
+  // descending order, and skips those for which `is_due`, if set, returns false.
+  size_t scrub(const Pace& pace, const std::function<bool(ChangesId, raft::Index first)>& is_due = nullptr);
   // The index behind the last damage that a scrub has found; 0: it found none.
   raft::Index intact_from(ChangesId id) const;
 

@@ -1,5 +1,6 @@
 // The scrub of change logs (change_log.h).
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "storage/items/change_file.h"
@@ -25,7 +26,7 @@ raft::Index ChangeLog::check_file(ChangesId id, const File& file, const Pace& pa
   return intact_from;
 }
 
-size_t ChangeLog::scrub(const Pace& pace) {
+size_t ChangeLog::scrub(const Pace& pace, const std::function<bool(ChangesId, raft::Index first)>& is_due) {
   std::vector<std::pair<ChangesId, File>> files;
   {
     const os::MutexLock lock(mutex_);
@@ -39,7 +40,8 @@ size_t ChangeLog::scrub(const Pace& pace) {
     stopped = !pace(bytes);
     return !stopped;
   };
-  for (const auto& [id, file] : files) {
+  for (const auto& [id, file] : std::views::reverse(files)) {
+    if (is_due && !is_due(id, file.first)) continue;
     const raft::Index intact_from = check_file(id, file, until_stopped);
     if (stopped) break;
     if (intact_from == 0) continue;
