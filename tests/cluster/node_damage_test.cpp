@@ -1,5 +1,6 @@
 // Goal: clients of a node whose disk lost some bits see nothing of it: what is damaged is answered by the others. The node leads
-// nothing any more, and gives its store up once group 0 says that it may. (tests/faults/test_damage.py has the rest, on processes.)
+// nothing any more, gives the damaged replica up once group 0 says that it may, and asks for a restart.
+// (tests/faults/test_damaged_blocks.py has the rest, on processes.)
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -36,7 +37,7 @@ void flip_bits(storage::FileSystem& files) {
   delete file;
 }
 
-TEST(NodeDamage, ClientsSeeNoneOfItAndTheStoreIsGivenUp) {
+TEST(NodeDamage, ClientsSeeNoneOfItAndTheReplicaIsReplaced) {
   LocalCluster cluster(3);
   std::atomic<int> given_up{0};
   cluster.adjust = [&](actors::NodeOptions& options) {
@@ -78,7 +79,10 @@ TEST(NodeDamage, ClientsSeeNoneOfItAndTheStoreIsGivenUp) {
     }
   }
   EXPECT_TRUE(eventually([&] { return given_up > 0; })) << "the others are whole: it may go";
-  EXPECT_TRUE(storage::damage_mark(cluster.files(1), "/node").has_value());
+  EXPECT_FALSE(storage::damage_mark(cluster.files(1), "/node").has_value());
+  cluster.stop(1);
+  ASSERT_NO_FATAL_FAILURE(cluster.start(1));
+  EXPECT_TRUE(eventually([&] { return cluster[1].caught_up(); })) << "it is not damaged any more";
 }
 
 }  // namespace

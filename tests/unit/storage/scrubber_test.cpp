@@ -177,6 +177,39 @@ TEST_P(ScrubberTest, TheThreadFindsItByItself) {
   EXPECT_EQ(2U, observer_.found().size());
 }
 
+// Each scrubber reads one piece and then waits, so only the saved positions lead through the store.
+TEST_P(ScrubberTest, GoesOnWhereItStopped) {
+  settle();
+  const std::string position = kFolder + "/stores/SCRUB";
+  const auto stop_at_first_piece = [&] {
+    const uint64_t before = observer_.bytes();
+    Scrubber scrubber(*store_, 1, observer_);
+    while (observer_.bytes() == before) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    scrubber.stop();
+    return files_.contents(position);
+  };
+  const std::string first = stop_at_first_piece();
+  const std::string in_items = GetParam() == kDataFormat ? "2 " : "1 ";
+  files_.overwrite(position, in_items + "999999 0 0\n");
+  const std::string later = stop_at_first_piece();
+  EXPECT_TRUE(later.starts_with(in_items) && later != first) << later;
+  EXPECT_EQ(later, stop_at_first_piece());
+  files_.overwrite(position, "damaged");
+  EXPECT_EQ(first, stop_at_first_piece());
+}
+
+TEST_P(ScrubberTest, AWholePassFollowsTheRestOfOne) {
+  settle();
+  const std::string position = kFolder + "/stores/SCRUB";
+  const std::string table = file("/items/", ".ldb");
+  flip(table, 1000);
+  ASSERT_TRUE(leveldb::WriteStringToFile(&files_, "9 0 0 0\n", position).ok());
+  Scrubber scrubber(*store_, 1 << 30, observer_);
+  wait_for_pass(1);
+  EXPECT_EQ(std::vector<std::string>{table}, observer_.found());
+  EXPECT_FALSE(files_.FileExists(position));
+}
+
 TEST_P(ScrubberTest, StopsWhileItWaitsOrIsPaused) {
   Scrubber slow(*store_, 1, observer_);  // a byte a second
   slow.stop();

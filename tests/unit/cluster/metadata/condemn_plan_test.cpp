@@ -55,6 +55,9 @@ class CondemnPlan : public ::testing::Test {
     sight.metadata_members = state.wished_metadata_members();
   }
   std::string why_not(uint64_t node) { return why_not_spared(state, sight, model::NodeId(node)); }
+  SparedReplicas spared(uint64_t node, uint64_t replica) {
+    return find_spared_replicas(state, sight, model::NodeId(node), {model::ReplicaId(replica)});
+  }
 
   ClusterState state;
   Sight sight;
@@ -136,6 +139,42 @@ TEST_F(CondemnPlan, NeverTheOnlyReplica) {
   settle();
   EXPECT_EQ(why_not(1), "partition 12 has too few replicas elsewhere");
   EXPECT_EQ(why_not(2), "");
+  EXPECT_EQ(spared(1, 12'001).why, "partition 12 has too few replicas elsewhere");
+}
+
+TEST_F(CondemnPlan, ADamagedReplicaGetsANewIdOnceAndTheOthersStay) {
+  const Partition other = state.partitions.at(model::PartitionId(11));
+  EXPECT_EQ(run(spared(1, 12'002).command), "nothing") << "it is another node's";
+  EXPECT_EQ(run(spared(2, 12'002).command), "ok");
+  const ReplicaPlace successor{.id = model::ReplicaId(20'000), .node = model::NodeId(2), .late = true};
+  EXPECT_EQ(state.partitions.at(model::PartitionId(12)).replicas[1], successor);
+  EXPECT_EQ(state.partitions.at(model::PartitionId(11)), other);
+  EXPECT_FALSE(state.find(model::NodeId(2))->condemned);
+  settle();
+  EXPECT_EQ(spared(2, 12'002).waiting, 0U);
+  EXPECT_EQ(run(spared(2, 12'002).command), "nothing");
+}
+
+TEST_F(CondemnPlan, TwoNodesNeverGiveUpTheSamePartitionTogether) {
+  const ReplaceReplicas second = spared(3, 12'003).command;
+  CondemnFolder folder = condemn(3, 3);
+  folder.next_replica = state.allocated.replica;
+  EXPECT_EQ(run(spared(2, 12'002).command), "ok");
+  EXPECT_EQ(run(second), "again: the placement of replicas has just changed");
+  EXPECT_EQ(run(folder), "again: the placement of replicas has just changed");
+  EXPECT_EQ(spared(3, 12'003).why, "partition 12 does not have all its replicas yet");
+  EXPECT_EQ(spared(3, 12'003).waiting, 1U);
+  EXPECT_EQ(run(spared(3, 11'003).command), "ok") << "another partition";
+  settle();
+  EXPECT_EQ(run(condemn(1, 1)), "ok");
+  EXPECT_EQ(run(spared(3, 12'003).command), "again: node 1 is being rebuilt first");
+}
+
+TEST_F(CondemnPlan, ADamagedReplicaWaitsForItsSplit) {
+  Partition partition = state.partitions.at(model::PartitionId(12));
+  partition.split = PlannedSplit{"m", model::PartitionId(13), {{model::ReplicaId(13'002), model::NodeId(2)}}, {}};
+  state.partitions.put(partition);
+  for (const uint64_t replica : {12'002, 13'002}) EXPECT_EQ(spared(2, replica).why, "partition 12 is being split");
 }
 
 }  // namespace

@@ -65,7 +65,9 @@ TEST(InitMessages, Join) {
 TEST(InitMessages, WhatOperatorsAsk) {
   const AdministerRequest asked[] = {{AdministerVerb::kDecommission, model::NodeId(7)},
                                      {AdministerVerb::kFinalizeVersion, {}},
-                                     {AdministerVerb::kCondemn, model::NodeId(7), id_of<Incarnation>(3)}};
+                                     {AdministerVerb::kCondemn, model::NodeId(7), id_of<Incarnation>(3)},
+                                     {AdministerVerb::kCondemn, model::NodeId(7), id_of<Incarnation>(3), {}, 0, false,
+                                      {model::ReplicaId(1001), model::ReplicaId(1005)}}};
   for (const AdministerRequest& request : asked)
     EXPECT_EQ(decode_administer_request(encode(request)).value(), request);
   EXPECT_FALSE(decode_administer_request(encode(AdministerRequest{AdministerVerb::kDecommission, {}})).ok());
