@@ -16,7 +16,7 @@ void SnapshotTransfers::take_work(raft::Ready& ready, ReplicaOutputs& out) {
   }
   for (const raft::SnapshotRequest& request : ready.snapshot_requests) {
     Outgoing& outgoing = outgoing_[request.to];
-    if (outgoing.stream != request.stream) outgoing = {.stream = request.stream};
+    if (outgoing.stream != request.stream) outgoing = {.stream = request.stream, .index = std::nullopt};
     out.snapshot_requests.push_back(request);
   }
   if (ready.snapshot_abandoned) {

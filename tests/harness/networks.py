@@ -149,6 +149,11 @@ class Network:
         """Packets of more than 1,400 bytes from `source` do not reach `to`, as on a path with a wrong MTU."""
         self._rules(to, f"add rule inet drill in ip saddr {self.host(source)} meta length > 1400 drop")
 
+    def limit_rate(self, number, megabytes):
+        """The node receives at most so many megabytes a second. heal() does not end this."""
+        shape = ["tbf", "rate", f"{round(megabytes * 8000)}kbit", "burst", "256kb", "latency", "50ms"]
+        run("tc", "-n", self._namespace("lan"), "qdisc", "replace", "dev", f"n{number}", "root", *shape)
+
     def _others(self, number):
         return [other for other in self.numbers if other != number]
 

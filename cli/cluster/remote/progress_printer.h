@@ -1,5 +1,5 @@
-// ProgressPrinter: prints what a command is waiting for, whenever that changes. The amount of copied data changes all the time, so
-// it causes a new line only now and then.
+// ProgressPrinter: prints what a command is waiting for, whenever that changes. The amount of copied data changes all the time,
+// so it causes a new line only now and then.
 #pragma once
 
 #include <chrono>
