@@ -6,7 +6,8 @@ back, as whole() reads it. From 4f2311b on there is also `features`, an encrypte
 key, auto scaling and an archive; `features.json.gz` has its access keys, which open nothing else, and what it has to give back.
 From 903f72e on there is `regions`: three regions with an eventually and a strongly consistent table. The last region was cut off,
 and has writes that it has not sent. From a21b63f on there is `vectors`: a vector index with its saved graph, a bulk put and a backup.
-From c469338 on there is `collection`: three nodes with an item collection that has split by sort key, and an index with tombstones."""
+From c469338 on there is `collection`: three nodes with an item collection that has split by sort key, and an index with tombstones.
+From a5064b2 on there is `limits`: a default space limit, a table with its own, and one that is exempt."""
 
 import base64
 import gzip
@@ -19,6 +20,7 @@ import tarfile
 import time
 
 import pytest
+from harness import commands
 from harness.access import Access
 from harness.cluster import partitions
 from harness.owned import ended_after
@@ -248,3 +250,16 @@ def test_a_collection_that_has_split_by_sort_key(commit, own_cluster, tmp_path):
     assert query("pk", "one", ConsistentRead=True, ScanIndexForward=False) == expected[::-1]
     by_phase = {phase: [item for item in expected if item["phase"]["S"] == phase] for phase in ("open", "done")}
     wait_until(lambda: {phase: query("phase", phase, IndexName="by-phase") for phase in by_phase} == by_phase, "the index is current")
+
+
+@pytest.mark.parametrize("commit", [commit for commit in RELEASES if (FOLDERS / commit / "limits.tar.xz").exists()])
+def test_space_limits(commit, own_server, tmp_path):
+    with tarfile.open(FOLDERS / commit / "limits.tar.xz") as archive:
+        archive.extractall(tmp_path)
+    server = own_server(data_dir=tmp_path / "data")
+    listed = commands.run("space", "list", "--admin", f"http://127.0.0.1:{server.admin_port}", "--output", "json")
+    assert listed.returncode == 0, listed.stdout
+    limits = {row["table"]: row.get("limit_bytes") for row in json.loads(listed.stdout)["tables"]}
+    assert limits == {"limited": 3 << 30, "ordinary": 7 << 30, "exempt": None}
+    for table in limits:
+        assert server.client().scan(TableName=table)["Items"] == [{"pk": {"S": "one"}}]
