@@ -1,9 +1,11 @@
 """Workloads meet faults. Each workload has to make progress during and after each fault, and to pass its check in the end.
 
 CI runs a fixed selection that has every workload and every fault. The long tier repeats it many times, and runs all pairs.
+A cold store is a further condition: CI runs a seeded sample of the pairs on it, and the long tier all of them.
 """
 
 import collections
+import contextlib
 import functools
 import itertools
 import json
@@ -14,6 +16,7 @@ import shutil
 import pytest
 from harness import commands, kinesis, tables
 from harness.balanced import balanced_client
+from harness.ballast import Ballast
 from harness.bank import Bank
 from harness.cluster import partitions
 from harness.drill import Drill
@@ -27,6 +30,7 @@ from harness.webhook import Webhook
 RESERVE_MIB = 32
 HALF_RESERVE_BYTES = RESERVE_MIB * 1024 * 1024 // 2
 JOINS_MAX, SPLITS_MAX = 2, 10
+COLD_SAMPLES = 3
 
 
 def registers(run):
@@ -239,12 +243,20 @@ class Run:
         self.cluster = self.start_cluster(faults, partition_count, options)
         self.workload = WORKLOADS[workload](self)
         self.cluster.wait_until_whole()
-        with self.workload.running():
+        with self.beside_ballast() if options.get("cold_store") else contextlib.nullcontext(), self.workload.running():
             for fault in faults:
                 print(f"{workload} meets {fault}")
                 self.fault = fault
                 self.counts[fault] += 1
                 FAULTS[fault](self)
+
+    @contextlib.contextmanager
+    def beside_ballast(self):
+        """The writes of another table push the workload's rows into table files, and its queries compete for the readers."""
+        with Ballast(self.cluster, self.say, items=400, body_bytes=10_000, seed=self.seed).fill().running():
+            before = self.cluster.cold_store.reads()
+            yield
+            assert self.cluster.cold_store.reads() > before, "no read has reached a table file"
 
     def leader(self):
         """The leader of a random table. Its partitions take turns."""
@@ -308,3 +320,16 @@ def test_a_feature_survives(run, selected):
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_all_pairs(run, workload):
     run(workload, run.draw.sample(list(FAULTS), len(FAULTS)), long_rounds=2, memory_mib=512)
+
+
+@pytest.mark.parametrize("sample", range(COLD_SAMPLES))
+def test_a_sample_on_a_cold_store(run, sample):
+    """A workload meets a fault of the network and two others. All samples shuffle alike, and each takes another part."""
+    others = [fault for fault in FAULTS if fault not in CUTS]
+    workloads, cuts, others = (run.draw.sample(list(names), len(names)) for names in (WORKLOADS, CUTS, others))
+    run(workloads[sample], [cuts[sample], *others[sample::COLD_SAMPLES]], long_rounds=1, cold_store=True)
+
+
+@pytest.mark.parametrize("workload", WORKLOADS)
+def test_all_pairs_on_a_cold_store(run, workload):
+    run(workload, run.draw.sample(list(FAULTS), len(FAULTS)), long_rounds=1, memory_mib=512, cold_store=True)

@@ -11,6 +11,7 @@ import subprocess
 
 from harness.base_cluster import BaseCluster
 from harness.cluster import process_runs
+from harness.cold_store import ColdStore
 from harness.distant_zones import SUBNET, distant_zones
 from harness.networks import TEST, Network
 from harness.ports import free_ports
@@ -49,7 +50,7 @@ class Nodes(BaseCluster):
         self.partitions_per_table = partitions_per_table
         self.init_args = init_args
         self.processes = {}
-        self.network, self.disks, self.spares = None, {}, []  # see prepared_nodes()
+        self.network, self.disks, self.cold_store, self.spares = None, {}, None, []  # see prepared_nodes()
 
     @staticmethod
     def _with_ports(place):
@@ -225,7 +226,9 @@ class Nodes(BaseCluster):
 
 
 @contextlib.contextmanager
-def prepared_nodes(folder, count=3, *, args=(), round_trip_ms=None, own_networks=False, disk_mib=0, memory_mib=0, spares=0, **options):
+def prepared_nodes(
+    folder, count=3, *, args=(), round_trip_ms=None, own_networks=False, disk_mib=0, memory_mib=0, cold_store=False, spares=0, **options
+):
     """Yields Nodes that are ready to start, and ends them afterwards. tests/README.md describes the options."""
     assert round_trip_ms is None or not own_networks, "only nodes in one network can be delayed"
     args = [*args, *(["--memory", f"{memory_mib}MB"] if memory_mib else [])]
@@ -233,9 +236,14 @@ def prepared_nodes(folder, count=3, *, args=(), round_trip_ms=None, own_networks
         if round_trip_ms is not None:
             stack.enter_context(distant_zones(round_trip_ms))
         network = stack.enter_context(contextlib.closing(Network(count + spares))) if own_networks else None
+        store = ColdStore(folder / "cold-store") if cold_store else None
+        if store:
+            stack.enter_context(store.cold())
         places, disks = [], {}
         for number in range(1, count + spares + 1):
             places.append(place := Place(folder / f"node-{number}", folder / f"node-{number}.log", args=list(args)))
+            if store:
+                place.environment |= store.environment
             if round_trip_ms is not None:
                 place.link_host = f"{SUBNET}.{number}"
             if network:
@@ -245,7 +253,7 @@ def prepared_nodes(folder, count=3, *, args=(), round_trip_ms=None, own_networks
                 disks[number] = stack.enter_context(contextlib.closing(SmallDisk(folder / f"disk-{number}", disk_mib)))
                 place.folder = disks[number].folder / "node"
         nodes = Nodes(places[:count], **options)
-        nodes.network, nodes.disks, nodes.spares = network, disks, places[count:]
+        nodes.network, nodes.disks, nodes.cold_store, nodes.spares = network, disks, store, places[count:]
         if network:
             nodes.test_host = network.host(TEST)
         stack.callback(nodes.end)

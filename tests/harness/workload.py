@@ -62,14 +62,18 @@ class Workload:
         """Compares the cluster with what the clients saw. They have stopped, and all nodes run."""
         raise NotImplementedError
 
+    def raise_errors(self):
+        """Fails if a node has ended by itself, or a client has failed."""
+        if self.cluster:
+            self.cluster.check()
+        if self._errors:
+            raise self._errors[0]
+
     def wait_for_progress(self, count=None):
         goal = self.responses + (count or self.enough)
 
         def is_reached():
-            if self.cluster:
-                self.cluster.check()
-            if self._errors:
-                raise self._errors[0]
+            self.raise_errors()
             return self.responses >= goal
 
         wait_until(is_reached, lambda: f"{goal - self.responses} more responses")
