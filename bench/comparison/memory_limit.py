@@ -47,15 +47,16 @@ def own_group(proc: pathlib.Path, wanted: str = "memory") -> tuple[pathlib.Path,
 
 
 class MemoryLimit:
-    """Raises Unavailable. close() removes the group, and requires that its processes have ended."""
+    """Raises Unavailable. close() removes the group, and requires that its processes have ended. Groups of one process
+    need different suffixes."""
 
-    def __init__(self, limit_bytes: int, proc: pathlib.Path = PROC) -> None:
+    def __init__(self, limit_bytes: int, proc: pathlib.Path = PROC, suffix: str = "") -> None:
         try:
             parent, self._version = own_group(proc)
             file, word = self._version.inherited
             if word not in (parent / file).read_text().split():
                 raise Unavailable("the process's cgroup does not pass on the memory controller")
-            self._folder = parent / f"stator-bench-{os.getpid()}"
+            self._folder = parent / f"stator-bench-{os.getpid()}{suffix}"
             self._folder.mkdir()
             try:
                 (self._folder / self._version.limit).write_text(str(limit_bytes))

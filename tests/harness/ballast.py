@@ -44,17 +44,20 @@ class Ballast(Workload):
         self._noise = base64.b64encode(random.Random(seed).randbytes(NOISE_BYTES)).decode()
         self._acknowledged, self._sent = [0] * self.count, [0] * self.count  # the newest version of each item
         self._whole_bursts = collections.Counter()  # by node
-        self._nodes = list(cluster.numbers)
+        self._nodes, self._seed = list(cluster.numbers), seed
         self._callers = contextlib.ExitStack()
-        self.repeat(self._overwrite, self._callers.enter_context(self._caller()), random.Random(seed))
+
+    def start(self):
+        self.repeat(self._overwrite, self._callers.enter_context(self._caller()), random.Random(self._seed))
         for node in self._nodes:
-            self.repeat(self._read, self._callers.enter_context(self._caller()), random.Random(seed + node), node)
+            self.repeat(self._read, self._callers.enter_context(self._caller()), random.Random(self._seed + node), node)
+        return super().start()
 
     def stop(self):
         with self._callers:
             super().stop()
 
-    def fill(self, threads=3):
+    def fill(self, threads=6):
         """Writes version 0 of all items."""
         size = max(1, min(BATCH_ITEMS, BATCH_BYTES // self.body_bytes))
 

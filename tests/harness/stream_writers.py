@@ -22,11 +22,11 @@ def _identity(effect, item):
 class Writers(Workload):
     """Puts, updates and deletions, which may fail. Each item is one writer's. Each node in `pinned` gets one more writer."""
 
-    def __init__(self, cluster, table, seed, pinned=()):
+    def __init__(self, cluster, table, seed, pinned=(), **client_options):
         super().__init__(cluster, table)
         self._acknowledged = []  # A write is identified by the version of the item that it created or removed.
         turns = itertools.count()
-        clients = [balanced_client(cluster, turns) for _ in range(WRITERS)]
+        clients = [balanced_client(cluster, turns, **client_options) for _ in range(WRITERS)]
         for number, client in enumerate([*clients, *map(cluster.client, pinned)]):
             self.repeat(self._write, client, number, random.Random(seed + number))
 
