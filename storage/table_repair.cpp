@@ -44,6 +44,15 @@ Result<std::vector<ReplicaAddress>> replicas_with_lost_rows(Store& store) {
   return replicas;
 }
 
+Result<void> release_damaged_tables(Store& store) {
+  // A bad block may have its stripe's newest write mark, and a start refuses an older one. Any write adds new marks.
+  StripedEngine& engine = store.items().engine();
+  StripedBatch nothing(engine.stripes());
+  if (auto written = engine.write(nothing); !written) return written;
+  if (auto synced = engine.sync(); !synced) return synced;
+  return store.lost_rows().release_examined();
+}
+
 // Opening has made the states durable, and no replica runs yet.
 Result<void> finish_table_repair(Store& store) {
   const auto replicas = replicas_with_lost_rows(store);

@@ -21,6 +21,9 @@ bool has_keys_in(const PartitionState& state, const LostRange& range, size_t str
 // The replicas of the store that may have lost rows. Blocks.
 Result<std::vector<ReplicaAddress>> replicas_with_lost_rows(Store& store);
 
+// Step 3, for the files that LostRows has examined. Blocks.
+Result<void> release_damaged_tables(Store& store);
+
 // The end of step 4, for a store that has just been opened. Tells the observer of the ranges that remain.
 Result<void> finish_table_repair(Store& store);
 

@@ -165,7 +165,7 @@ storage::Result<std::vector<model::ReplicaId>> NodeStorage::damaged_replicas() c
 }
 
 storage::Result<void> NodeStorage::restart_for_repair() const {
-  if (auto released = store->lost_rows().release_examined(); !released.ok()) return released;
+  if (auto released = storage::release_damaged_tables(*store); !released.ok()) return released;
   store_damaged_(true);
   return {};
 }

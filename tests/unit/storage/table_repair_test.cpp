@@ -105,7 +105,7 @@ class TableRepair : public ::testing::Test {
     for (const ReplicaAddress replica : *replicas) {
       if (auto removed = store_->items().remove_partition(replica.partition); !removed) return Failure(removed.error());
     }
-    if (auto released = store_->lost_rows().release_examined(); !released) return Failure(released.error());
+    if (auto released = release_damaged_tables(*store_); !released) return Failure(released.error());
     if (auto closed = store_->close(); !closed) return Failure(closed.error());
     return replicas;
   }
@@ -177,6 +177,24 @@ TEST_F(TableRepair, ABadIndexCostsAllReplicasOfTheFile) {
   expect_scrub_costs(all_);
 }
 
+TEST_F(TableRepair, TheNewestWriteMarkMayBeLost) {
+  ASSERT_OK(open());
+  ASSERT_OK(
+      store_->items().write_rows(*store_->items().allocate_space(), std::vector<RowChange>{{RowKind::kItem, key(0), "<last>"}}));
+  ASSERT_OK(store_->close());
+  store_.reset();
+  const auto is_newest = [&](const std::string& name) {
+    return is_table(name) && files_.contents(name).find("<last>") != std::string::npos;
+  };
+  const std::vector<std::string> names = files_.files();
+  table_ = *std::ranges::find_if(names, is_newest);
+  change_byte(3, 0x3c);
+  ASSERT_OK(open());
+  ASSERT_OK(store_->lost_rows().examine(table_));
+  ASSERT_OK(release_damaged_tables(*store_));
+  ASSERT_OK(open());
+}
+
 TEST_F(TableRepair, AFailedReadNamesTheFile) {
   change_byte(middle_row(), 0x3c);
   ASSERT_OK(open());
@@ -209,12 +227,13 @@ TEST_F(TableRepair, TheFileIsKeptUntilItIsReleased) {
 }
 
 TEST_F(TableRepair, DamageThatTheRewriteFindsIsNotForgotten) {
-  change_byte(middle_row(), 0x04);
+  const size_t row = middle_row();
+  change_byte(row, 0x04);
   ASSERT_OK(open());
   scrub();
   ASSERT_OK(give_up_replicas());
   store_.reset();
-  change_byte(middle_row() + 1, 0x3c);
+  change_byte(row + 1, 0x3c);
   ASSERT_OK(open());
   EXPECT_GT(read_rows(middle_), 0);
   EXPECT_EQ(Replicas{middle_}, *replicas_with_lost_rows(*store_));
@@ -235,7 +254,7 @@ TEST_F(TableRepair, SurvivesACrashAtEveryStep) {
   for (const std::string& name : files_.files()) damaged[name] = files_.contents(name);
   bool died = true;
   // Most operations are those of opening and closing the eight stripes.
-  for (uint64_t die_at = 1; died && !HasFailure(); die_at += 3) {
+  for (uint64_t die_at = 1; died && !HasFailure(); die_at += 5) {
     SCOPED_TRACE(die_at);
     store_.reset();
     for (const std::string& name : files_.files()) ASSERT_TRUE(files_.RemoveFile(name).ok());

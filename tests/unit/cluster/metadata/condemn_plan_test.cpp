@@ -166,8 +166,9 @@ TEST_F(CondemnPlan, TwoNodesNeverGiveUpTheSamePartitionTogether) {
   EXPECT_EQ(spared(3, 12'003).waiting, 1U);
   EXPECT_EQ(run(spared(3, 11'003).command), "ok") << "another partition";
   settle();
+  const ReplaceReplicas checked = spared(3, 12'003).command;
   EXPECT_EQ(run(condemn(1, 1)), "ok");
-  EXPECT_EQ(run(spared(3, 12'003).command), "again: node 1 is being rebuilt first");
+  EXPECT_EQ(run(checked), "again: node 1 is being rebuilt first");
 }
 
 TEST_F(CondemnPlan, ADamagedReplicaWaitsForItsSplit) {
