@@ -23,19 +23,7 @@ STUCK_EXIT_CODE = 4
 EXIT_AFTER_S = 60
 CAF_WORKER = "caf.multiplexer"  # CAF 0.17 gives its workers this name
 # The executor that the log names, by the name of its threads.
-EXECUTORS = {
-    name: name
-    for name in (
-        "reader",
-        "committer",
-        "applier",
-        "http-0",
-        "link",
-        "ticker",
-        "metadata",
-        "streams",
-    )
-}
+EXECUTORS = {name: name for name in ("reader", "committer", "applier", "http-0", "link", "ticker", "metadata", "streams")}
 EXECUTORS[CAF_WORKER] = "actor-workers"
 
 StartServer = Callable[..., Server]
@@ -47,20 +35,12 @@ def status(admin_port: int, path: str) -> int:
 
 def wait_for_probes(admin_port: int, expected: int) -> None:
     paths = ("/readyz", "/routable")
-    wait_until(
-        lambda: all(status(admin_port, path) == expected for path in paths),
-        f"the probes return {expected}",
-        interval=0.1,
-    )
+    wait_until(lambda: all(status(admin_port, path) == expected for path in paths), f"the probes return {expected}", interval=0.1)
     assert status(admin_port, "/livez") == 200
 
 
 def names_executor(log: str, executor: str) -> bool:
-    lines = [
-        line.partition("executors=")[2].split()[0]
-        for line in log.splitlines()
-        if "this node is stuck" in line
-    ]
+    lines = [line.partition("executors=")[2].split()[0] for line in log.splitlines() if "this node is stuck" in line]
     return any(executor in line.split(",") for line in lines)
 
 
@@ -68,14 +48,7 @@ def names_executor(log: str, executor: str) -> bool:
 def requests_waiting(server: Server, table: str) -> Iterator[None]:
     """Sends a large write, which the applier's own thread applies, and a Scan. Their outcome does not matter."""
     client = server.client()
-    items = [
-        {
-            "PutRequest": {
-                "Item": {"pk": {"S": str(key)}, "body": {"B": os.urandom(300_000)}}
-            }
-        }
-        for key in range(8)
-    ]
+    items = [{"PutRequest": {"Item": {"pk": {"S": str(key)}, "body": {"B": os.urandom(300_000)}}}} for key in range(8)]
     pool = concurrent.futures.ThreadPoolExecutor()
     pool.submit(client.batch_write_item, RequestItems={table: items})
     pool.submit(client.scan, TableName=table)
@@ -85,45 +58,30 @@ def requests_waiting(server: Server, table: str) -> Iterator[None]:
         pool.shutdown(wait=False)
 
 
-def start_with(
-    own_server: StartServer, folder: pathlib.Path, environment: dict[str, str]
-) -> tuple[Server, str]:
-    server = own_server(
-        data_dir=folder,
-        env={**os.environ, "STATOR_CORES": "8", **environment},
-        watched=False,
-    )
+def start_with(own_server: StartServer, folder: pathlib.Path, environment: dict[str, str]) -> tuple[Server, str]:
+    server = own_server(data_dir=folder, env={**os.environ, "STATOR_CORES": "8", **environment}, watched=False)
     table = tables.create(server.client())
     server.client().put_item(TableName=table, Item={"pk": {"S": "kept"}})
     return server, table
 
 
 def has_kept_item(server: Server, table: str) -> bool:
-    return "Item" in server.client().get_item(
-        TableName=table, Key={"pk": {"S": "kept"}}
-    )
+    return "Item" in server.client().get_item(TableName=table, Key={"pk": {"S": "kept"}})
 
 
 @pytest.mark.parametrize("thread", [name for name in EXECUTORS if name != "link"])
-def test_a_single_process_names_the_executor_and_recovers(
-    own_server: StartServer, tmp_path: pathlib.Path, thread: str
-) -> None:
+def test_a_single_process_names_the_executor_and_recovers(own_server: StartServer, tmp_path: pathlib.Path, thread: str) -> None:
     trap = ThreadTrap(tmp_path / "trap")
     server, table = start_with(own_server, tmp_path / "data", trap.environment)
     with trap.holding(thread), requests_waiting(server, table):
         wait_for_probes(server.admin_port, 503)
-        wait_until(
-            lambda: names_executor(server.log_path.read_text(), EXECUTORS[thread]),
-            server.log_tail,
-        )
+        wait_until(lambda: names_executor(server.log_path.read_text(), EXECUTORS[thread]), server.log_tail)
     wait_for_probes(server.admin_port, 200)
     assert has_kept_item(server, table)
     assert server.stop() == 0
 
 
-def test_sigterm_ends_a_stuck_process(
-    own_server: StartServer, tmp_path: pathlib.Path
-) -> None:
+def test_sigterm_ends_a_stuck_process(own_server: StartServer, tmp_path: pathlib.Path) -> None:
     trap = ThreadTrap(tmp_path / "trap")
     server, table = start_with(own_server, tmp_path / "data", trap.environment)
     with trap.holding("reader"), requests_waiting(server, table):
@@ -132,9 +90,7 @@ def test_sigterm_ends_a_stuck_process(
         def is_listed() -> bool:
             return (
                 b"it is stuck, with no progress in reader"
-                in raw_http.request(
-                    server.admin_port, "GET", "/problems", None, {}
-                ).body
+                in raw_http.request(server.admin_port, "GET", "/problems", None, {}).body
             )
 
         wait_until(is_listed, "/problems names the executor")
@@ -143,27 +99,18 @@ def test_sigterm_ends_a_stuck_process(
     assert has_kept_item(server, table)
 
 
-def test_only_a_deadlock_ends_the_process(
-    own_server: StartServer, tmp_path: pathlib.Path
-) -> None:
+def test_only_a_deadlock_ends_the_process(own_server: StartServer, tmp_path: pathlib.Path) -> None:
     """The cases run side by side, because each takes more than a minute."""
-    traps = {
-        name: ThreadTrap(tmp_path / f"trap-{name}")
-        for name in ("deadlocked", "computing", "suspended")
-    }
-    syncs = {
-        name: SlowDisk(tmp_path / f"delay-{name}") for name in ("syncing", "stopping")
-    }
+    traps = {name: ThreadTrap(tmp_path / f"trap-{name}") for name in ("deadlocked", "computing", "suspended")}
+    syncs = {name: SlowDisk(tmp_path / f"delay-{name}") for name in ("syncing", "stopping")}
     reads = ColdDisk(tmp_path / "reads")
     faults: dict[str, Any] = {**traps, **syncs, "reading": reads}
     servers, table_of = {}, {}
     for name, fault in faults.items():
-        servers[name], table_of[name] = start_with(
-            own_server, tmp_path / name, fault.environment
-        )
-    assert (
-        servers["reading"].stop() == 0
-    )  # the next start moves the rows into table files
+        servers[name], table_of[name] = start_with(own_server, tmp_path / name, fault.environment)
+    large_items = [{"pk": {"S": f"large-{key}"}, "body": {"B": os.urandom(300_000)}} for key in range(40)]
+    tables.put_many(servers["reading"].client(), table_of["reading"], large_items)
+    assert servers["reading"].stop() == 0  # the next start moves the rows into table files
     servers["reading"].start()
 
     with contextlib.ExitStack() as stack:
@@ -175,9 +122,9 @@ def test_only_a_deadlock_ends_the_process(
         stack.enter_context(reads.hanging())
         for name, server in servers.items():
             stack.enter_context(requests_waiting(server, table_of[name]))
-        for name in faults.keys() - {"reading"}:
-            wait_for_probes(servers[name].admin_port, 503)
         wait_until(reads.waiting, "a read hangs")
+        for name in faults.keys() - {"reading"}:  # its other readers go on, so no work waits
+            wait_for_probes(servers[name].admin_port, 503)
         os.kill(servers["suspended"].pid, signal.SIGSTOP)
 
         deadlocked, stopping = servers.pop("deadlocked"), servers.pop("stopping")
@@ -199,16 +146,10 @@ def test_only_a_deadlock_ends_the_process(
         assert has_kept_item(server, table_of[name])
 
 
-def trapped_nodes(
-    own_nodes: Callable[..., Nodes], folder: pathlib.Path, cores: int
-) -> tuple[Nodes, dict[int, ThreadTrap]]:
+def trapped_nodes(own_nodes: Callable[..., Nodes], folder: pathlib.Path, cores: int) -> tuple[Nodes, dict[int, ThreadTrap]]:
     traps = {number: ThreadTrap(folder / f"trap-{number}") for number in (1, 2, 3)}
     places = [
-        Place(
-            folder / f"node-{n}",
-            environment={**trap.environment, "STATOR_CORES": str(cores)},
-        )
-        for n, trap in traps.items()
+        Place(folder / f"node-{n}", environment={**trap.environment, "STATOR_CORES": str(cores)}) for n, trap in traps.items()
     ]
     return own_nodes(places), traps
 
@@ -216,45 +157,23 @@ def trapped_nodes(
 def wait_for_takeover(nodes: Nodes, table: str, stuck: int, thread: str) -> None:
     others = [number for number in nodes.numbers if number != stuck]
     wait_for_probes(nodes.places[stuck - 1].admin_port, 503)
-    wait_until(
-        lambda: names_executor(nodes.log(stuck), EXECUTORS[thread]), nodes.log_tail
-    )
+    wait_until(lambda: names_executor(nodes.log(stuck), EXECUTORS[thread]), nodes.log_tail)
     wait_until(lambda: nodes.leader_of(table, others) != stuck, "another node leads")
     assert "exits" not in nodes.log(stuck)
 
 
 @pytest.mark.parametrize(
-    ("thread", "cores"),
-    [
-        ("reader", 8),
-        ("committer", 8),
-        (CAF_WORKER, 8),
-        ("link", 8),
-        ("metadata", 8),
-        ("http-0", 2),
-    ],
+    ("thread", "cores"), [("reader", 8), ("committer", 8), (CAF_WORKER, 8), ("link", 8), ("metadata", 8), ("http-0", 2)]
 )
 def test_peers_take_over_under_load(
-    own_nodes: Callable[..., Nodes],
-    tmp_path: pathlib.Path,
-    checker: Any,
-    progress: Any,
-    thread: str,
-    cores: int,
+    own_nodes: Callable[..., Nodes], tmp_path: pathlib.Path, checker: Any, progress: Any, thread: str, cores: int
 ) -> None:
     nodes, traps = trapped_nodes(own_nodes, tmp_path, cores)
     drill = Drill(nodes, checker, f"stuck-{thread}", progress)
     with drill.running():
         leader = drill.settled_leader()
-        with (
-            traps[leader].holding(thread),
-            concurrent.futures.ThreadPoolExecutor() as pool,
-        ):
-            pool.submit(
-                nodes.client(leader, read_timeout=1).scan,
-                TableName=drill.table,
-                ConsistentRead=True,
-            )
+        with traps[leader].holding(thread), concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(nodes.client(leader, read_timeout=1).scan, TableName=drill.table, ConsistentRead=True)
             wait_for_takeover(nodes, drill.table, leader, thread)
             drill.wait_for_progress()
         wait_for_probes(nodes.places[leader - 1].admin_port, 200)
@@ -262,19 +181,13 @@ def test_peers_take_over_under_load(
 
 
 @pytest.mark.parametrize("thread", ["metadata", "ticker"])
-def test_peers_take_over_resting_groups(
-    own_nodes: Callable[..., Nodes], tmp_path: pathlib.Path, thread: str
-) -> None:
+def test_peers_take_over_resting_groups(own_nodes: Callable[..., Nodes], tmp_path: pathlib.Path, thread: str) -> None:
     """The health check cannot run without these threads, and an idle group has no heartbeats that its followers could miss."""
     nodes, traps = trapped_nodes(own_nodes, tmp_path, cores=8)
     table = tables.create(nodes.client())
     leader = settled_leader(nodes, table, 3)
     with traps[leader].holding(thread):
         wait_for_takeover(nodes, table, leader, thread)
-        nodes.client(leader % 3 + 1, attempts=10).put_item(
-            TableName=table, Item={"pk": {"S": "new"}}
-        )
+        nodes.client(leader % 3 + 1, attempts=10).put_item(TableName=table, Item={"pk": {"S": "new"}})
     nodes.wait_until_whole()
-    assert "Item" in nodes.client(leader, attempts=10).get_item(
-        TableName=table, Key={"pk": {"S": "new"}}, ConsistentRead=True
-    )
+    assert "Item" in nodes.client(leader, attempts=10).get_item(TableName=table, Key={"pk": {"S": "new"}}, ConsistentRead=True)
