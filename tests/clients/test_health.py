@@ -174,7 +174,7 @@ def test_a_single_process_is_unhealthy_with_a_full_disk_but_stays_routable(
 
 
 def test_a_damaged_node_holds_up_a_rollout(request, tmp_path):
-    """It keeps its folder while another node is down, and empties it as soon as that one is back."""
+    """It keeps its damaged replica while another node is down, and gives it up as soon as that one is back."""
     with ended_after(request) as made:
         nodes = Nodes([Place(tmp_path / f"node-{number}") for number in (1, 2, 3)])
         made.append(nodes)

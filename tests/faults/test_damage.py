@@ -1,5 +1,6 @@
-"""Damage on a node's disk, by processes: bits that flip in its tables, a write-ahead log that is rotten. In a cluster the node gets
+"""Damage on a node's disk, by processes: lost states of partitions, a Raft log that is rotten. In a cluster the node gets
 everything anew from the others, by itself, while clients go on; alone it refuses what is damaged, and names the file.
+test_damaged_blocks.py has the damage that costs only some replicas.
 """
 
 import os
@@ -33,8 +34,8 @@ def garble(path, count, at=None):
         file.write(damaged)
 
 
-def flip_a_bit_in_a_table(folder):
-    garble(random.choice(stores(folder, "items*", "*.ldb")), 1)
+def delete_a_table(folder):
+    random.choice(stores(folder, "items*", "*.ldb")).unlink()
 
 
 def garble_each_first_block(folder):
@@ -51,7 +52,7 @@ def rot_the_raft_log(folder):
 
 
 @pytest.mark.timeout(1800)
-@pytest.mark.parametrize("damage", [flip_a_bit_in_a_table, garble_each_first_block, rot_the_raft_log])
+@pytest.mark.parametrize("damage", [delete_a_table, garble_each_first_block, rot_the_raft_log])
 def test_a_damaged_store_is_made_anew_from_the_others(own_cluster, long_run, progress, damage):
     cluster = own_cluster(env={**os.environ, "STATOR_SCRUB_RATE": "1000"})
     load = Load(cluster, progress).start()
