@@ -184,7 +184,9 @@ TEST_P(ScrubberTest, GoesOnWhereItStopped) {
   const auto stop_at_first_piece = [&] {
     const uint64_t before = observer_.bytes();
     Scrubber scrubber(*store_, 1, observer_);
-    while (observer_.bytes() == before) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    while (observer_.bytes() == before) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
     scrubber.stop();
     return files_.contents(position);
   };
