@@ -1,8 +1,8 @@
 """Three nodes with default settings hold many times their memory in data, and serve a steady load through restarts, a rebuild and
 the deletion of a large table. A cgroup limits each node together with its page cache.
 
-With --long, each node has ten times its memory and the load runs for an hour, which takes about 40 GB of disk. STATOR_TIMES_MEMORY
-and STATOR_MINUTES set other values.
+With --long, each node has ten times its memory and the load runs for an hour, which takes about 40 GB of disk. STATOR_TIMES_MEMORY,
+STATOR_NODE_MIB and STATOR_MINUTES set other values.
 """
 
 import contextlib
@@ -33,7 +33,7 @@ sys.path.insert(0, str(ROOT / "bench"))
 from comparison.memory_limit import MemoryLimit, Unavailable
 
 MIB = 1 << 20
-MEMORY_BYTES = 512 * MIB  # the least that docs/operate/sizing.md allows
+MEMORY_BYTES = int(os.environ.get("STATOR_NODE_MIB", "512")) * MIB  # 512 is the least that docs/operate/sizing.md allows.
 LARGE_ITEM_BYTES, SMALL_ITEM_BYTES = 100_000, 500
 SMALL_ITEMS_SHARE, DELETED_SHARE = 0.03, 0.2  # of the bytes of the large table that stays
 ROUND_TRIP_MS = 2
