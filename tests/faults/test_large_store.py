@@ -241,8 +241,7 @@ def test_nodes_with_many_times_their_memory_in_data(nodes, long_run, fault_seed,
 
     def run_until(moment):
         for _ in during(moment - time.monotonic(), interval=1):
-            monitor.check()
-            for workload in workloads:
+            for workload in (monitor, *workloads):
                 workload.raise_errors()
 
     with contextlib.ExitStack() as stack:
@@ -268,5 +267,5 @@ def test_nodes_with_many_times_their_memory_in_data(nodes, long_run, fault_seed,
             nodes.wait_until_whole()
             for workload in workloads:
                 workload.check()
-        monitor.check()
         assert min(data_bytes(nodes)) >= kept_bytes
+        monitor.check()

@@ -57,7 +57,7 @@ class Ballast(Workload):
         with self._callers:
             super().stop()
 
-    def fill(self, threads=6):
+    def fill(self, threads=3):
         """Writes version 0 of all items."""
         size = max(1, min(BATCH_ITEMS, BATCH_BYTES // self.body_bytes))
 
