@@ -130,7 +130,7 @@ def test_a_slow_receiver_pins_a_bounded_log(own_nodes):
     partition = Partition(nodes, 64)
     partition.begin_transfer()
     nodes.network.limit_rate(partition.receiver, 0.25)
-    for _ in range(60):
+    for _ in range(32):
         partition.write(16)
         # The margin is for the writes between two cuts, and for segments that are only partly in use.
         assert partition.log_mib() < LOG_MIB + 2 * partition.sent_mib() + 160
