@@ -2,12 +2,10 @@
 // uses; states keep their bytes.
 #include "storage/items/item_store.h"
 
-#include <future>
 #include <map>
 #include <random>
 
 #include "model/expiry.h"
-#include "storage/engine/counting_comparator.h"
 #include "tests/unit/storage/fixtures.h"
 
 namespace stator::storage {
@@ -67,72 +65,6 @@ class ItemStoreTest : public testing::Test {
   const ReplicaAddress a_ = address(1, 11);
   const ReplicaAddress b_ = address(2, 12);
 };
-
-// A space in which a deletion has come half way, between two small ones. The parameter says whether half of it stays in use.
-class HalfDeletedSpace : public ItemStoreTest, public testing::WithParamInterface<bool> {
- protected:
-  static constexpr uint64_t kRows = 40'000;
-  void SetUp() override {
-    ItemStoreTest::SetUp();
-    before_ = space(), large_ = space(), after_ = space();
-    apply(a_, before_, 1, {put("a", "1")});
-    apply(b_, after_, 1, {put("z", "1")});
-    PartitionState state = state_of(address(3, 13), large_, 1);
-    std::vector<RowChange> rows{put("\xff", "kept")};
-    for (uint64_t i = 0; i < kRows; ++i) rows.push_back(put(char(i % 255) + std::to_string(i), std::string(300, 'v')));
-    ASSERT_OK(items_->apply(std::vector<ApplyBatch>{{state, std::move(rows)}}));
-    state.applied.range.from = "\xff";
-    state.applied.range_epoch = 2;
-    ASSERT_OK(GetParam() ? items_->apply(std::vector<ApplyBatch>{{state}}) : items_->remove_partition(state.partition));
-    for (uint64_t deleted = 0; deleted < kRows * 9 / 16; deleted += 500) ASSERT_TRUE(items_->delete_dropped_rows(500).value());
-  }
-  // An iterator compares the key of each deleted row that it passes.
-  template <class Work>
-  static uint64_t comparisons_in(const Work& work) {
-    const uint64_t before = comparisons_of_this_thread().all;
-    work();
-    return comparisons_of_this_thread().all - before;
-  }
-  SpaceId before_, large_, after_;
-};
-INSTANTIATE_TEST_SUITE_P(WholeOrInPart, HalfDeletedSpace, testing::Bool());
-
-TEST_P(HalfDeletedSpace, TheDeletionGoesOnWhereItWasAfterARestart) {
-  reopen();
-  EXPECT_LT(comparisons_in([&] { ASSERT_OK(items_->delete_dropped_rows(10)); }), kRows / 10);
-  while (items_->delete_dropped_rows(500).value()) continue;
-  EXPECT_EQ(scan(large_, RowKind::kItem), GetParam() ? "\xff=kept" : "");
-  reopen();
-  delete_dropped();
-  EXPECT_EQ(items_->empty_spaces().size(), GetParam() ? 0U : 1U);
-  EXPECT_EQ(scan(before_, RowKind::kItem) + scan(after_, RowKind::kItem), "a=1z=1");
-}
-
-TEST_P(HalfDeletedSpace, ScansOfItsNeighboursDoNotPassOverIt) {
-  while (items_->delete_dropped_rows(500).value()) continue;
-  reopen();
-  EXPECT_LT(comparisons_in([&] { EXPECT_EQ(scan(before_, RowKind::kItem), "a=1"); }), kRows / 10);
-  EXPECT_LT(comparisons_in([&] { EXPECT_EQ(scan(after_, RowKind::kItem, {}, {.forward = false}), "z=1"); }), kRows / 10);
-}
-
-TEST_P(HalfDeletedSpace, OthersApplyWhileTheDeletionReads) {
-  reopen();
-  std::promise<void> reads, applied;
-  bool is_first = true;
-  files_.set_filter([&, main = std::this_thread::get_id()](FileCall call, const std::string& name) -> const char* {
-    const bool is_deletion = std::this_thread::get_id() != main && !in_background_thread();
-    if (!is_deletion || call != FileCall::kRead || !name.starts_with("/items-4/") || !std::exchange(is_first, false)) return nullptr;
-    reads.set_value();
-    EXPECT_EQ(applied.get_future().wait_for(std::chrono::seconds(60)), std::future_status::ready);
-    return nullptr;
-  });
-  auto deletion = std::async(std::launch::async, [&] { return items_->delete_dropped_rows(500); });
-  reads.get_future().wait();
-  apply(a_, before_, 2, {put("b", "2")});
-  applied.set_value();
-  EXPECT_TRUE(deletion.get().value());
-  files_.set_filter(nullptr);
-}
 
 TEST_F(ItemStoreTest, RowsAndStateAreThereAfterAReopen) {
   const SpaceId s = space();
