@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "os/indirect_progress.h"
 #include "os/mutex.h"
 
 namespace stator::os {
@@ -28,6 +29,7 @@ struct ActivityRegistry {
   Mutex mutex;
   uint64_t last_id GUARDED_BY(mutex) = 0;
   std::map<uint64_t, const Executor*> executors GUARDED_BY(mutex);
+  std::map<const Executor*, std::function<uint64_t()>> indirect_progress GUARDED_BY(mutex);
   std::map<int, const ThreadMarks*> threads GUARDED_BY(mutex);
 };
 
@@ -79,8 +81,11 @@ Activity recorded_activity() {
   ActivityRegistry* registry = activity_registry;
   if (registry == nullptr) return activity;
   const MutexLock lock(registry->mutex);
-  for (const auto& [id, executor] : registry->executors)
+  for (const auto& [id, executor] : registry->executors) {
     activity.executors[id] = {executor->name_, executor->waiting_.load(kUnordered), executor->finished_.load(kUnordered)};
+    const auto indirect = registry->indirect_progress.find(executor);
+    if (indirect != registry->indirect_progress.end()) activity.executors[id].finished += indirect->second();
+  }
   for (const auto& [id, marks] : registry->threads) {
     ThreadActivity& thread = activity.threads[id];
     thread.executor = marks->executor.load(kUnordered);
@@ -108,6 +113,20 @@ Executor::~Executor() {
   ActivityRegistry* registry = activity_registry;
   const MutexLock lock(registry->mutex);
   registry->executors.erase(id_);
+}
+
+IndirectProgress::IndirectProgress(const Executor& executor, std::function<uint64_t()> counter) : executor_(executor) {
+  ActivityRegistry* registry = activity_registry;
+  if (registry == nullptr) return;
+  const MutexLock lock(registry->mutex);
+  registry->indirect_progress[&executor_] = std::move(counter);
+}
+
+IndirectProgress::~IndirectProgress() {
+  ActivityRegistry* registry = activity_registry;
+  if (registry == nullptr) return;
+  const MutexLock lock(registry->mutex);
+  registry->indirect_progress.erase(&executor_);
 }
 
 RunningJob::RunningJob(Executor& executor) {

@@ -5,6 +5,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "os/indirect_progress.h"
 #include "storage/files/thread_name.h"
 
 namespace stator::storage {
@@ -246,6 +247,12 @@ bool Applier::sync_is_due() const {
 }
 
 void Applier::run() {
+  // When compactions are behind, LevelDB holds a write until one of them ends.
+  const os::IndirectProgress compactions(executor_, [&engine = items_.engine()] {
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < engine.stripes(); ++i) bytes += engine.stripe(i).env().counters().table_bytes;
+    return bytes;
+  });
   auto looked_at = std::chrono::steady_clock::now();  // for what is due, where nobody asked
   while (true) {
     bool stopping = false;

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "os/executor.h"
+#include "os/indirect_progress.h"
 
 namespace stator::os {
 namespace {
@@ -205,6 +206,12 @@ TEST(RecordedActivity, ShowsTheOutermostJobAndDiskCallOfEachThread) {
   EXPECT_EQ(recorded_activity().threads.size(), threads_before);
   EXPECT_FALSE(executor("outer").waiting);
   EXPECT_EQ(executor("outer").finished, 2U);
+  EXPECT_EQ(executor("inner").finished, 0U);
+  {
+    const IndirectProgress progress(inner, [] { return 7; });
+    EXPECT_EQ(executor("inner").finished, 7U);
+    EXPECT_EQ(executor("outer").finished, 2U);
+  }
   EXPECT_EQ(executor("inner").finished, 0U);
 }
 
