@@ -47,7 +47,7 @@ bool NodeHealth::reaches_leaders() const {
 // make every other node fail.
 bool NodeHealth::caught_up() const {
   const bool can_serve = reaches_leaders() && view_.verdict().without(cluster::Impairment::kDrained).takes_clients();
-  // A damaged node empties its folder as soon as all others are up.
+  // A damaged node gives up replicas or its folder as soon as all others are up.
   if (!can_serve || (!view_.alone() && storage_.observer.damage())) {
     has_caught_up_ = false;
     return false;

@@ -146,8 +146,8 @@ Result<SnapshotPiece> SnapshotReader::read(uint64_t offset) {
   if (offset == 0 && snapshot_) rewind();
   if (offset != offset_) {
     return Failure(Error{ErrorCode::kNotFound,
-                         "No piece of the snapshot of partition " + std::to_string(state_.partition.value) +
-                             " begins at " + std::to_string(offset),
+                         "The snapshot of partition " + std::to_string(state_.partition.value) +
+                             " has to begin again, because its receiver needs the piece at " + std::to_string(offset),
                          {}});
   }
   auto piece = make_piece();
