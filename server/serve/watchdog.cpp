@@ -80,9 +80,10 @@ const char* stall_cause_name(os::StallCause cause) {
 
 // This is as safe as a crash: whatever was acknowledged has been synced.
 [[noreturn]] void exit_for(const os::StallVerdict& verdict) {
-  const std::string why = verdict.exit == os::StallExit::kStuck
-                              ? "this node exits because it is stuck; start it again, and report this as a bug"
-                              : "this node exits because it has not stopped in time; check its disk";
+  const std::string why =
+      verdict.exit == os::StallExit::kStuck
+          ? "this node exits because it is stuck; start it again, and report this as a bug"
+          : std::string("this node exits because it has not stopped in time waits_for=") + stall_cause_name(verdict.cause);
   log_without_waiting(spdlog::level::critical, why + (verdict.executors.empty() ? "" : " executors=" + verdict.executors));
   std::_Exit(kStuckExitCode);
 }

@@ -38,9 +38,7 @@ def block_of_compactions():
     key = b"\x30" + bytes(40) + b"\x01" + bytes(7)
     added = b"".join(b"\x07\x05" + number + b"\x64" + key + key for number in numbers)
     first = record(added, HEADER + len(added))
-    return first + record(
-        b"".join(b"\x06\x05" + number for number in numbers), BLOCK - len(first)
-    )
+    return first + record(b"".join(b"\x06\x05" + number for number in numbers), BLOCK - len(first))
 
 
 def manifests(folder):
@@ -48,17 +46,11 @@ def manifests(folder):
 
 
 def io_bytes(server, field):
-    return int(
-        re.search(
-            rf"{field}: (\d+)", pathlib.Path(f"/proc/{server.pid}/io").read_text()
-        )[1]
-    )
+    return int(re.search(rf"{field}: (\d+)", pathlib.Path(f"/proc/{server.pid}/io").read_text())[1])
 
 
 def put_batch(server, table, items):
-    request = {
-        "RequestItems": {table: [{"PutRequest": {"Item": item}} for item in items]}
-    }
+    request = {"RequestItems": {table: [{"PutRequest": {"Item": item}} for item in items]}}
     while request["RequestItems"]:
         response = raw_http.call(server.port, "BatchWriteItem", json.dumps(request))
         assert response.status == 200, response
@@ -69,15 +61,11 @@ def noise(size):
     return {"B": base64.b64encode(os.urandom(size)).decode()}
 
 
-def test_a_start_needs_no_memory_for_the_compactions_of_an_earlier_release(
-    own_server, tmp_path
-):
+def test_a_start_needs_no_memory_for_the_compactions_of_an_earlier_release(own_server, tmp_path):
     folder = tmp_path / "data"
     server = own_server(data_dir=folder, args=["--memory", "512MB"])
     table = tables.create(server.client())
-    tables.put_many(
-        server.client(), table, ({"pk": {"S": str(number)}} for number in range(100))
-    )
+    tables.put_many(server.client(), table, ({"pk": {"S": str(number)}} for number in range(100)))
     server.stop()
     server.start()
     young = server.peak_rss_bytes()
@@ -85,9 +73,7 @@ def test_a_start_needs_no_memory_for_the_compactions_of_an_earlier_release(
     block = block_of_compactions()
     for path in manifests(folder):
         with path.open("ab") as file:
-            file.write(
-                record(b"", BLOCK - file.tell() % BLOCK) + block * (16 * MIB // BLOCK)
-            )
+            file.write(record(b"", BLOCK - file.tell() % BLOCK) + block * (16 * MIB // BLOCK))
     server.start()
     assert server.peak_rss_bytes() < young + 32 * MIB
     assert len(tables.scan_all(server.client(), table)) == 100
@@ -111,10 +97,7 @@ def test_a_running_server_keeps_its_encrypted_manifests_short(own_server, tmp_pa
     )
     table = tables.create(server.client(), sort_key=True)
     # One partition key means one stripe, and a MANIFEST has the first and last key of each table.
-    keys = [
-        {"pk": {"S": "p" * 2048}, "sk": {"S": str(number).ljust(1024)}}
-        for number in range(25)
-    ]
+    keys = [{"pk": {"S": "p" * 2048}, "sk": {"S": str(number).ljust(1024)}} for number in range(25)]
     largest = rounds = 0
 
     def is_folded():
@@ -123,10 +106,7 @@ def test_a_running_server_keeps_its_encrypted_manifests_short(own_server, tmp_pa
         put_batch(
             server,
             table,
-            [
-                key | {"round": {"N": str(rounds)}, "noise": noise(50_000)}
-                for key in keys
-            ],
+            [key | {"round": {"N": str(rounds)}, "noise": noise(50_000)} for key in keys],
         )
         size = max(path.stat().st_size for path in manifests(folder))
         largest = max(largest, size)
@@ -138,26 +118,19 @@ def test_a_running_server_keeps_its_encrypted_manifests_short(own_server, tmp_pa
         is_folded()
     server.kill()
     server.start()
-    assert [item["round"]["N"] for item in tables.scan_all(server.client(), table)] == [
-        str(rounds)
-    ] * len(keys)
+    assert [item["round"]["N"] for item in tables.scan_all(server.client(), table)] == [str(rounds)] * len(keys)
 
 
 def test_a_start_during_a_deletion_does_not_read_the_deleted_rows(own_server, tmp_path):
     items, item_bytes = 200_000, 1_000
     folder = tmp_path / "data"
-    server = own_server(
-        data_dir=folder, args=["--memory", "512MB", "--scrub-rate", "0"]
-    )
+    server = own_server(data_dir=folder, args=["--memory", "512MB", "--scrub-rate", "0"])
     before, deleted, after = (tables.create(server.client()) for _ in range(3))
     for first in range(0, items, 25):
         put_batch(
             server,
             deleted,
-            [
-                {"pk": {"S": str(first + i)}, "noise": noise(item_bytes)}
-                for i in range(25)
-            ],
+            [{"pk": {"S": str(first + i)}, "noise": noise(item_bytes)} for i in range(25)],
         )
     server.stop()
     server.start()
