@@ -33,7 +33,8 @@ StoreReplaced start(storage::FileSystem& files, ServeConfig& config) {
   config = ServeConfig();
   config.data_dir = kFolder;
   config.cluster.emplace();
-  return replace_damaged_store(files, config, "test");
+  std::vector<model::ReplicaId> replaced;
+  return replace_damaged_store(files, config, "test", replaced);
 }
 
 TEST(ReplaceStore, ItsNumberAndTheOthersOutliveAWipeThatIsInterruptedAnywhere) {
