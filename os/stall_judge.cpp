@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "model/text.h"
+
 namespace stator::os {
 namespace {
 
@@ -105,7 +107,7 @@ StallVerdict StallJudge::judge(Activity activity) {
   for (auto& [executor, stall] : queues_) conclude(stall, executor, /*work_waits=*/true);
   for (auto& [thread, stall] : jobs_) conclude(stall, activity.threads.at(thread).executor, /*work_waits=*/false);
 
-  for (const std::string& name : names) verdict.executors.append(verdict.executors.empty() ? "" : ",").append(name);
+  verdict.executors = model::joined(names, ",");
   previous_ = std::move(activity);
   return verdict;
 }

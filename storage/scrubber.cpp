@@ -41,10 +41,7 @@ std::vector<std::pair<uint64_t, std::string>> files_by_age(Engine& database) {
   std::vector<std::string> names;
   (void)database.env().GetChildren(database.path(), &names);
   std::vector<std::pair<uint64_t, std::string>> files;
-  for (const std::string& name : names) {
-    const size_t digits = std::min(name.find_first_of("0123456789"), name.size());
-    files.emplace_back(model::leading_number<uint64_t>(std::string_view(name).substr(digits)).value_or(0), name);
-  }
+  for (const std::string& name : names) files.emplace_back(number_in_name(name), name);
   std::sort(files.rbegin(), files.rend());
   return files;
 }

@@ -12,6 +12,9 @@ namespace stator::storage {
 // What is written beside a file before it takes its place; left behind by a crash it means nothing.
 inline constexpr std::string_view kTemporarySuffix = ".new";
 
+// The first step of a replacement: creates the file, and syncs and closes it. Its name is not durable yet.
+leveldb::Status write_synced_file(leveldb::Env& files, const std::string& path, std::string_view contents);
+
 // After a crash `path` holds the old contents or the new ones; once this returns, the new ones. Requires that
 // its folder exists.
 Result<void> write_durably(FileSystem& files, const std::string& path, const std::string& contents);

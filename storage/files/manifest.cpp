@@ -28,12 +28,6 @@ Error unreadable_manifest_file(const leveldb::Status& status, const std::string&
   return error;
 }
 
-// The first number in a file's name.
-uint64_t number_in_name(std::string_view name) {
-  name.remove_prefix(std::min(name.find_first_of("0123456789"), name.size()));
-  return model::leading_number<uint64_t>(name).value_or(0);
-}
-
 // Nothing if its end cannot be read, or one of the blocks with its first and last key.
 std::optional<ManifestTable> describe_table(FileSystem& files, const std::string& path) {
   ManifestTable found;
@@ -86,6 +80,11 @@ DatabaseFiles sort_database_files(FileSystem& files, const std::string& database
 }
 
 }  // namespace
+
+uint64_t number_in_name(std::string_view name) {
+  name.remove_prefix(std::min(name.find_first_of("0123456789"), name.size()));
+  return model::leading_number<uint64_t>(name).value_or(0);
+}
 
 std::string numbered_file(uint64_t number, const char* suffix) {
   std::array<char, 24> digits{};

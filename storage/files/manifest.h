@@ -14,6 +14,8 @@ namespace stator::storage {
 
 // "000012" and the suffix, as LevelDB names tables and logs.
 std::string numbered_file(uint64_t number, const char* suffix);
+// The first number in a file's name, or 0 if it has none.
+uint64_t number_in_name(std::string_view name);
 
 // Adds the edits of the file to `state`, up to the first bad one. The memory grows only with the tables that exist at one time.
 leveldb::Status scan_manifest(leveldb::Env& files, const std::string& path, uint64_t corrected_bits_max, ManifestState& state,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "model/assert.h"
+#include "storage/files/durable_file.h"
 #include "storage/files/manifest.h"
 
 namespace stator::storage {
@@ -61,7 +62,7 @@ class ManifestWriter final : public leveldb::WritableFile {
       return leveldb::Status::OK();
     const std::string contents = folded_manifest(state);
     const std::string temporary = path_ + std::string(kTemporaryFile);
-    if (!write_synced(temporary, contents).ok()) {
+    if (!write_synced_file(env_, temporary, contents).ok()) {
       (void)env_.RemoveFile(temporary);
       return leveldb::Status::OK();
     }
@@ -73,15 +74,6 @@ class ManifestWriter final : public leveldb::WritableFile {
     file_.reset(reopened);
     bytes_ = folded_bytes_ = contents.size();
     return status;
-  }
-
-  leveldb::Status write_synced(const std::string& path, const std::string& contents) {
-    leveldb::WritableFile* raw = nullptr;
-    leveldb::Status status = env_.NewWritableFile(path, &raw);
-    const std::unique_ptr<leveldb::WritableFile> file(raw);
-    if (status.ok()) status = file->Append(contents);
-    if (status.ok()) status = file->Sync();
-    return status.ok() ? file->Close() : status;
   }
 
   DatabaseEnv& env_;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "model/text.h"
+#include "storage/files/durable_file.h"
 #include "storage/files/manifest.h"
 #include "storage/files/status.h"
 #include "storage/files/wal_format.h"
@@ -111,14 +112,7 @@ class WalCheck {
   // either.
   Result<void> cut(const std::string& file, std::string_view contents, size_t size) {
     const std::string temporary = path_ + "/" + file + std::string(kTemporaryFile);
-    leveldb::WritableFile* raw = nullptr;
-    leveldb::Status status = files_.NewWritableFile(temporary, &raw);
-    if (status.ok()) {
-      const std::unique_ptr<leveldb::WritableFile> open(raw);
-      status = open->Append(leveldb::Slice(contents.data(), size));
-      if (status.ok()) status = open->Sync();
-      if (status.ok()) status = open->Close();
-    }
+    leveldb::Status status = write_synced_file(files_, temporary, contents.substr(0, size));
     if (status.ok()) status = files_.RenameFile(temporary, path_ + "/" + file);
     if (status.ok()) status = files_.sync_directory(path_);
     if (!status.ok()) return io(status, "Cannot write a file of the database again", file);
