@@ -9,8 +9,8 @@ from harness.server import BINARY
 
 LIBRARY = BINARY.parent / "tests/libthread_trap.so"
 OPEN, SLEEP, SPIN = range(3)
-MODE, CAUGHT = range(2)
-NAME = slice(16, 32)
+MODE = 0
+NAME = slice(8, 24)
 
 
 class ThreadTrap:
@@ -23,9 +23,6 @@ class ThreadTrap:
             self._memory = mmap.mmap(opened.fileno(), 0)
         self._fields = memoryview(self._memory).cast("q")
         self.environment = {"LD_PRELOAD": str(LIBRARY), "THREAD_TRAP_FILE": str(file)}
-
-    def caught(self) -> int:
-        return self._fields[CAUGHT]
 
     @contextlib.contextmanager
     def holding(self, thread_name: str, *, spins: bool = False) -> Iterator[None]:

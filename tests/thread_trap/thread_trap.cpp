@@ -19,7 +19,6 @@ enum Mode : int64_t { kOpen, kSleep, kSpin };
 
 struct Shared {
   std::atomic<int64_t> mode;
-  std::atomic<int64_t> caught;
   std::array<char, 16> name;
 };
 
@@ -38,11 +37,9 @@ void wait_if_named() {
   constexpr useconds_t kPollMicros = 50'000;
   std::array<char, 16> name{};
   if (prctl(PR_GET_NAME, name.data()) != 0 || std::string_view(name.data()) != shared->name.data()) return;
-  ++shared->caught;
   while (shared->mode != kOpen) {
     if (shared->mode == kSleep) usleep(kPollMicros);
   }
-  --shared->caught;
 }
 
 }  // namespace

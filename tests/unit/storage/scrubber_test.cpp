@@ -17,12 +17,16 @@ class Observer final : public StorageObserver {
  public:
   void damage_found(const Error& damage) override { add(found_, damage); }
   void damage_mended(const Error& damage) override { add(mended_, damage); }
-  void scrubbed(uint64_t bytes) override { bytes_ += bytes; }
+  void scrubbed(uint64_t bytes) override {
+    bytes_ += bytes;
+    bytes_.notify_all();
+  }
   void scrub_done() override { ++passes_; }
 
   std::vector<std::string> found() const { return copy(found_); }
   std::vector<std::string> mended() const { return copy(mended_); }
   uint64_t bytes() const { return bytes_; }
+  void wait_for_more_than(uint64_t bytes) const { bytes_.wait(bytes); }
   uint64_t passes() const { return passes_; }
 
  private:
@@ -184,9 +188,7 @@ TEST_P(ScrubberTest, GoesOnWhereItStopped) {
   const auto stop_at_first_piece = [&] {
     const uint64_t before = observer_.bytes();
     Scrubber scrubber(*store_, 1, observer_);
-    while (observer_.bytes() == before) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
+    observer_.wait_for_more_than(before);
     scrubber.stop();
     return files_.contents(position);
   };
