@@ -71,7 +71,7 @@ struct CondemnFolder {
   Incarnation incarnation{};
   uint64_t next_replica = 0;  // as for the next command; 0: it is not compared
 };
-// The node's replicas of these partitions have lost rows. Each is replaced in the wish by one with a fresh id, `late`.
+// The node's replicas of these partitions have lost rows. In the desired state, each gets a fresh id and is `late`.
 // ServiceUnavailable: another node's folder is condemned, or `next_replica` is outdated.
 struct ReplaceReplicas {
   model::NodeId node;
