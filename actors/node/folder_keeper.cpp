@@ -10,6 +10,7 @@
 #include "actors/node/disk_pressure.h"
 #include "actors/node/space_use.h"
 #include "cluster/metadata/disk_space.h"
+#include "storage/engine/table_cache.h"
 #include "storage/files/needed_build.h"
 
 namespace stator::actors {
@@ -27,6 +28,16 @@ std::optional<uint64_t> held_replica_bytes(const ClusterView& view, bool is_new)
   return bytes;
 }
 
+// Jobs come before open tables. A quarter of what both leave stays free, so that they can grow until the next check.
+void lend_vector_memory(const NodeStorage& storage) {
+  const storage::VectorTotals& vectors = storage.vectors->totals();
+  const NodeMemory& memory = *storage.memory;
+  memory.set_vector_bytes(vectors.bytes + vectors.changed_key_bytes);
+  const uint64_t unused = memory.background->free();
+  const uint64_t lent = unused - std::min(unused, memory.shares.background + memory.shares.excess);
+  storage.store->items().engine().table_cache().set_borrowed_bytes(lent / 4 * 3);
+}
+
 }  // namespace
 
 FolderKeeper::FolderKeeper(ClusterView& view, const NodeStorage& storage)
@@ -40,7 +51,7 @@ std::vector<Job> FolderKeeper::jobs() {
     (void)storage_.readers->try_submit([this, step] {
       measure_disk();
       manage_space();
-      storage_.memory->set_vector_bytes(storage_.vectors->totals().bytes + storage_.vectors->totals().changed_key_bytes);
+      lend_vector_memory(storage_);
       if (const auto recorded = record_format(); !recorded.ok()) step.fail(recorded.error().text());
     });
   };

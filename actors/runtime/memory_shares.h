@@ -22,6 +22,7 @@ struct MemoryShares {
   uint64_t vectors = 0;                     // enforced by the vector caches
   uint64_t storage = 0;                     // enforced by the sizes of LevelDB's buffers
   uint64_t other = 0;                       // not counted: code, stacks, metadata, idle replicas, and what the allocator keeps
+  uint64_t excess = 0;                      // by how much the total exceeds the memory of a small node
 
   uint64_t total() const {
     return requests + writes + replication + catch_up + log_cache + retries + link + indexes + regions + background + vectors +

@@ -29,6 +29,7 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   options.vectors = {plan.memory.vectors, config.vector_graph_min, plan.search_threads};
   options.store.items.write_buffer_bytes = plan.write_buffer_bytes;
   options.store.items.block_cache_bytes = plan.block_cache_bytes;
+  options.store.items.open_table_bytes = plan.open_table_bytes;
   options.store.items.open_files_max = static_cast<int>(plan.open_tables);
   // The log keeps several segments of dead entries, and on a test server nearly all entries are those of deleted tables.
   if (config.dev) options.store.log.write_buffer_bytes = size_t{4} * 1024 * 1024;

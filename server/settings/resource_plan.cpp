@@ -26,8 +26,7 @@ constexpr unsigned kCoresBesideReaders = 4;
 // of other processes and to them (LinkLimits), and the admin port's.
 constexpr uint64_t kReservedDescriptors = 2'048;
 constexpr uint64_t kOpenTablesMin = 500;
-constexpr uint64_t kOpenTablesMax = 50'000;
-constexpr uint64_t kTableBytesPerIndexByte = 50;      // an open table file has its index and its filter in memory
+constexpr uint64_t kOpenTablesMax = 500'000;          // 1 TB in files of 2 MB
 constexpr uint64_t kUnplannedBytes = 64 * kPlanMib;   // code, stacks, and what the allocator keeps
 constexpr uint64_t kStorageBytesMin = 64 * kPlanMib;  // the smallest buffers, and kOpenTablesMin
 
@@ -68,11 +67,12 @@ actors::MemoryShares plan_shares(const PlanInput& input) {
   shares.catch_up = shares.log_cache = shares.indexes = unit;
   shares.background = memory / 32;
   shares.storage = std::max(memory - std::min(memory, shares.total()), kStorageBytesMin);
+  shares.excess = shares.total() - memory;
   return shares;
 }
 
-// Divides the share of the item databases. Returns how many table files they can afford to keep open.
-uint64_t plan_storage(const PlanInput& input, ResourcePlan& plan) {
+// Divides the share of the item databases.
+void plan_storage(const PlanInput& input, ResourcePlan& plan) {
   const uint64_t budget = plan.memory.storage;
   // A larger buffer is compacted less often, but is replayed after a kill. A larger cache is no faster than the page cache. Where
   // the data is in memory, either would only hold it twice.
@@ -82,17 +82,16 @@ uint64_t plan_storage(const PlanInput& input, ResourcePlan& plan) {
   const uint64_t taken =
       2 * plan.write_buffer_bytes + storage::key_filter_bytes_for(plan.write_buffer_bytes) + plan.block_cache_bytes;
   const uint64_t table_bytes = storage::table_file_bytes_for(plan.write_buffer_bytes / storage::kStripesMax);
-  return (budget - std::min(budget, taken)) / (table_bytes / kTableBytesPerIndexByte);
+  plan.open_table_bytes = std::max(budget - std::min(budget, taken), kOpenTablesMin * storage::open_table_bytes_for(table_bytes));
 }
 
 // Connections come first; table files get what is left.
-void plan_descriptors(const PlanInput& input, uint64_t affordable, ResourcePlan& plan) {
+void plan_descriptors(const PlanInput& input, ResourcePlan& plan) {
   const uint64_t unreserved = input.descriptors - std::min(input.descriptors, kReservedDescriptors);
   const uint64_t connections = std::min<uint64_t>(std::max(unreserved, input.descriptors / 4), net::HttpLimits{}.connections_max);
   const uint64_t spare = std::min(unreserved - std::min(unreserved, connections), kOpenTablesMax);
   plan.connections = static_cast<unsigned>(connections);
-  plan.open_tables =
-      static_cast<unsigned>(std::clamp(std::min(kOpenTablesMin + spare, affordable), kOpenTablesMin, kOpenTablesMax));
+  plan.open_tables = static_cast<unsigned>(std::min(kOpenTablesMin + spare, kOpenTablesMax));
 }
 
 // 0 if `unit` is none. Requires lower case.
@@ -133,7 +132,8 @@ ResourcePlan plan_resources(const PlanInput& input) {
   const uint64_t memory = input.resources.memory_bytes;
   plan.memory = plan_shares(input);
   plan.stream_bytes = std::clamp(memory / 4, 16 * kPlanMib, 256 * kPlanMib);
-  plan_descriptors(input, plan_storage(input, plan), plan);
+  plan_storage(input, plan);
+  plan_descriptors(input, plan);
   return plan;
 }
 

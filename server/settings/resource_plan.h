@@ -32,7 +32,8 @@ struct ResourcePlan {
   // Totals of the node's item databases. LevelDB may hold twice the write buffer.
   uint64_t write_buffer_bytes = 0;
   uint64_t block_cache_bytes = 0;
-  unsigned open_tables = 0;
+  uint64_t open_table_bytes = 0;  // for the indexes and filters of open table files, without what they borrow from the vectors
+  unsigned open_tables = 0;       // as many as there are descriptors for
 
   actors::MemoryShares memory;
   uint64_t stream_bytes = 0;  // of stream records, where the data is in memory

@@ -10,6 +10,8 @@
 #include "model/text.h"
 #include "storage/engine/counting_comparator.h"
 #include "storage/engine/lost_rows.h"
+#include "storage/engine/table_cache.h"
+#include "storage/files/manifest.h"
 #include "storage/files/read_scope.h"
 #include "storage/files/slice.h"
 #include "storage/files/status.h"
@@ -81,7 +83,9 @@ Result<std::unique_ptr<Engine>> Engine::open(FileSystem& files, const std::strin
   leveldb_options.compression = options.compress ? leveldb::kSnappyCompression : leveldb::kNoCompression;
   leveldb_options.filter_policy = engine->filter_.get();
   leveldb::DB* db = nullptr;
-  const leveldb::Status status = leveldb::DB::Open(leveldb_options, path, &db);
+  leveldb::Status status;
+  const auto open_database = [&] { status = leveldb::DB::Open(leveldb_options, path, &db); };
+  options.table_cache != nullptr ? options.table_cache->open_database(open_database) : open_database();
   engine->db_.reset(db);
   if (!status.ok()) {
     return Failure(to_error(status, std::string("Cannot open the database of ") + options.name, path));
@@ -146,6 +150,8 @@ void Engine::write_memory_table() {
   const std::string behind_all(32, '\xff');
   const leveldb::Slice key(behind_all);
   db_->CompactRange(&key, &key);
+  const os::MutexLock lock(levels_mutex_);
+  levels_as_of_.reset();  // The caller may ask before the background thread has counted the change.
 }
 
 Result<void> Engine::flush() {
@@ -156,6 +162,9 @@ Result<void> Engine::flush() {
 }
 
 std::vector<Engine::Level> Engine::levels() const {
+  const uint64_t changes = env_->counters().table_changes;
+  const os::MutexLock lock(levels_mutex_);
+  if (levels_as_of_ == changes) return levels_;
   std::string table;
   db_->GetProperty("leveldb.stats", &table);
   std::vector<Level> levels;
@@ -164,7 +173,19 @@ std::vector<Engine::Level> Engine::levels() const {
     const auto number = take_column(rest), files = take_column(rest), mebibytes = take_column(rest);
     if (number && files && mebibytes) levels.push_back({*number, *files, *mebibytes << 20});  // else it is a heading
   }
-  return levels;
+  levels_as_of_ = changes;
+  return levels_ = levels;
+}
+
+Result<std::vector<Engine::Table>> Engine::tables() const {
+  const auto manifest = read_manifest(*env_, path_);
+  if (!manifest) return Failure(manifest.error());
+  std::vector<Table> tables;
+  for (const auto& [number, table] : manifest->tables) {
+    const std::string path = path_ + "/" + numbered_file(number, ".ldb");
+    tables.push_back({path, table.bytes, user_key_of(table.smallest), user_key_of(table.largest)});
+  }
+  return tables;
 }
 
 uint64_t Engine::memory_bytes(bool with_cache) const {

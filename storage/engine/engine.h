@@ -13,6 +13,7 @@
 
 #include "leveldb/db.h"
 #include "leveldb/write_batch.h"
+#include "os/mutex.h"
 #include "storage/files/env.h"
 #include "storage/files/error.h"
 #include "storage/files/observer.h"
@@ -21,6 +22,7 @@
 namespace stator::storage {
 
 class LostRows;
+class TableCache;
 
 struct EngineOptions {
   const char* name = "items";  // "log" or "items": for errors and metrics
@@ -31,6 +33,8 @@ struct EngineOptions {
   std::shared_ptr<leveldb::Cache> block_cache = nullptr;  // shared with other databases; null: one of its own
   size_t table_bytes = 2 * 1024 * 1024;        // LevelDB's max_file_size
   int open_files_max = 500;
+  uint64_t open_table_bytes = 20 * 1024 * 1024;  // for the indexes and filters of open tables, in StripedEngine
+  TableCache* table_cache = nullptr;             // outlives the engine; null: LevelDB's own
   int bloom_bits = 10;   // 0: no filter
   bool compress = true;  // snappy
   size_t zeros_ahead = 0;  // of the write-ahead log (env.h)
@@ -87,7 +91,16 @@ class Engine {
     uint64_t files = 0;
     uint64_t bytes = 0;
   };
-  std::vector<Level> levels() const;  // those that have had files
+  // Those that have had files. LevelDB visits all files for this, so the result is kept until they change.
+  std::vector<Level> levels() const;
+  struct Table {
+    std::string path;
+    uint64_t bytes = 0;
+    std::string first;  // keys; both are included
+    std::string last;
+  };
+  // Reads the MANIFEST.
+  Result<std::vector<Table>> tables() const;
   uint64_t memory_bytes(bool with_cache) const;  // of the write buffers, and of the block cache, which may be shared
   // Whether LevelDB has to compact a level because of its size.
   bool is_over_size() const;
@@ -122,6 +135,9 @@ class Engine {
   std::unique_ptr<leveldb::DB> db_;  // uses all above
 
   WriteLatch latch_{options_.name, observer_};
+  mutable os::Mutex levels_mutex_;
+  mutable std::vector<Level> levels_ GUARDED_BY(levels_mutex_);
+  mutable std::optional<uint64_t> levels_as_of_ GUARDED_BY(levels_mutex_);  // EnvCounters::table_changes
 };
 
 }  // namespace stator::storage

@@ -16,6 +16,8 @@ namespace {
 // Eight stripes together read up to 20 MB/s. No iterator is kept during the pause, since it would keep old files on the disk.
 constexpr size_t kKeyScanStepBytes = size_t{512} * 1024;
 constexpr std::chrono::milliseconds kKeyScanPause{200};
+// With more keys the filter would rule out too few to pay for reading the rest of a large stripe.
+constexpr size_t kKeysPerFilterByteMax = 2;
 
 bool is_key_of_item(std::string_view key) {
   return key.size() > kRowKeyPrefix && model::is_item_or_tombstone(static_cast<RowKind>(key[kRowKeyPrefix - 1]));
@@ -113,7 +115,10 @@ KnownKeys::State KnownKeys::add_stored_keys(std::string& next) {
   if (rows->Valid()) next = rows->key().ToString();
   const os::MutexLock lock(mutex_);
   for (const uint64_t hash : stored.hashes) filter_.add(hash);
-  return rows->Valid() ? State::kBuilding : State::kComplete;
+  if (!rows->Valid()) return State::kComplete;
+  if (filter_.keys() <= kKeysPerFilterByteMax * bytes_max_) return State::kBuilding;
+  filter_ = KeyFilter(bytes_max_);
+  return State::kFailed;
 }
 
 }  // namespace stator::storage

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "os/random.h"
+#include "storage/engine/empty_ranges.h"
 #include "storage/engine/key_layout.h"
 
 namespace stator::storage {
@@ -24,6 +25,11 @@ constexpr int kReadsPerProbe = 512;  // enough for a table of 8 MiB; those of a 
 // A round moves a table down by one of seven levels. The limits are for a database that other writes keep compacting.
 constexpr int kProbeRoundsMax = 12;
 constexpr std::chrono::milliseconds kProbeRoundTimeout{250};
+// Discarding also compacts the upper levels of the stripe. For fewer tables, deleting their rows is cheaper.
+constexpr size_t kDiscardedTablesMin = 4;
+constexpr uint64_t kDiscardedBytesMin = kDiscardedTablesMin * 1024 * 1024;
+// A pass moves the unused rows of the upper levels into tables of their own, which the next one discards.
+constexpr int kDiscardPassesMax = 3;
 
 // The key halfway between two others, all of them read as fractions in base 256.
 std::string middle_of(std::string_view from, std::string_view to) {
@@ -83,7 +89,7 @@ RangeRewrite::RangeRewrite(StripedEngine& engine, std::vector<Range> ranges, Del
     : engine_(engine),
       ranges_(std::move(ranges)),
       deleted_(deleted),
-      epoch_(engine.advance_snapshot_epoch()),
+      next_snapshot_(engine.open_snapshots().next_number()),
       nonce_(probe_nonce()) {}
 
 RangeRewrite::RangeRewrite(StripedEngine& engine, size_t stripe, std::string first, std::string last)
@@ -92,13 +98,20 @@ RangeRewrite::RangeRewrite(StripedEngine& engine, size_t stripe, std::string fir
   pieces_.push_back({.stripe = stripe, .keys = ranges_.front(), .required = true});
 }
 
+RangeRewrite::RangeRewrite(StripedEngine& engine, std::vector<Range> unused, Confirm confirm)
+    : RangeRewrite(engine, std::move(unused), Deleted::kAll) {
+  confirm_ = std::move(confirm);
+  phase_ = Phase::kSurvey;
+}
+
 StripeRange RangeRewrite::stripes() const { return {only_stripe_.value_or(0), only_stripe_.value_or(engine_.stripes() - 1)}; }
 
 uint64_t RangeRewrite::bytes() const { return bytes_of_ranges(engine_, ranges_); }
 
-bool RangeRewrite::awaits_snapshots() {
-  engine_.advance_snapshot_epoch();
-  return engine_.advance_snapshot_epoch() < epoch_ + 2;
+// Any older snapshot makes LevelDB keep deleted rows. Discarded tables go regardless, so only their own readers matter.
+bool RangeRewrite::awaits_snapshots() const {
+  const OpenSnapshots& snapshots = engine_.open_snapshots();
+  return confirm_ ? snapshots.has_reader_before(next_snapshot_, ranges_) : snapshots.has_any_before(next_snapshot_);
 }
 
 // Deleting a table is the way out of a full disk, so its own size must not stand in the way.
@@ -109,11 +122,20 @@ bool RangeRewrite::has_room() const {
 }
 
 RangeRewrite::Progress RangeRewrite::step() {
+  const Progress progress = advance();
+  if (progress == Progress::kDone || progress == Progress::kFailed) phase_ = Phase::kEnded;
+  return progress;
+}
+
+RangeRewrite::Progress RangeRewrite::advance() {
+  if (phase_ == Phase::kEnded) return Progress::kDone;
   if (engine_.failure()) return Progress::kFailed;  // LevelDB compacts nothing any more
+  if (phase_ == Phase::kSurvey) return survey();
   if (phase_ == Phase::kFlush && awaits_snapshots()) return Progress::kWaiting;
   lacks_room_ = !has_room();
-  if (lacks_room_) return Progress::kWaiting;
-  if (phase_ == Phase::kFlush) return flush();
+  // A discarded table has to go before rows are deleted one by one, because its going uncovers rows.
+  if (lacks_room_) return confirm_ && !has_discarded() ? Progress::kDone : Progress::kWaiting;
+  if (phase_ == Phase::kFlush) return confirm_ ? discard_tables() : flush();
   if (phase_ == Phase::kProbe) return probe();
   divide_some();
   return undivided_.empty() ? cover() : Progress::kMore;
@@ -147,6 +169,46 @@ void RangeRewrite::divide_some() {
   }
 }
 
+// In the order of their keys, so that one compaction takes the tables of neighbouring probes.
+std::vector<Engine::Table> RangeRewrite::tables_to_discard(size_t stripe) const {
+  Engine& database = engine_.stripe(stripe);
+  if (!has_discarded() && bytes_of_ranges(database, ranges_) < kDiscardedBytesMin) return {};
+  auto tables = database.tables();
+  if (!tables) return {};  // The scrubber reports a damaged MANIFEST.
+  std::erase_if(*tables, [&](const Engine::Table& table) {
+    const auto has_it = [&](const Range& range) { return range.from <= table.first && table.last < range.to; };
+    return std::ranges::none_of(ranges_, has_it);
+  });
+  const auto is_left_over = [&](const Engine::Table& table) { return database.env().discarded_bytes(table.path).has_value(); };
+  if (tables->size() < kDiscardedTablesMin && std::ranges::none_of(*tables, is_left_over)) return {};
+  std::ranges::sort(*tables, {}, &Engine::Table::first);
+  return std::move(*tables);
+}
+
+RangeRewrite::Progress RangeRewrite::survey() {
+  for (size_t stripe = 0; stripe < engine_.stripes() && discard_passes_ < kDiscardPassesMax; ++stripe) {
+    if (tables_to_discard(stripe).empty()) continue;
+    phase_ = Phase::kFlush;
+    return Progress::kMore;
+  }
+  return Progress::kDone;
+}
+
+// Stripe 0 says which ranges are in use. Once that is in a table file, neither a crash nor a damaged log can bring them back.
+RangeRewrite::Progress RangeRewrite::discard_tables() {
+  if (!has_discarded() && !engine_.flush_in_turn({0, 0})) return Progress::kFailed;
+  ++discard_passes_;
+  for (size_t stripe = 0; stripe < engine_.stripes(); ++stripe) {
+    const std::vector<Engine::Table> tables = tables_to_discard(stripe);
+    if (!confirm_(tables)) return Progress::kFailed;
+    for (const Engine::Table& table : tables) {
+      engine_.stripe(stripe).env().discard_table(table.path, table.bytes);
+      pieces_.push_back({.stripe = stripe, .keys = {table.first, table.first}, .required = true, .table = table.path});
+    }
+  }
+  return cover();
+}
+
 std::string RangeRewrite::key_near(const std::string& key, char last) const { return key + nonce_ + last; }
 
 RangeRewrite::Progress RangeRewrite::cover() {
@@ -163,6 +225,11 @@ RangeRewrite::Progress RangeRewrite::cover() {
 }
 
 RangeRewrite::Progress RangeRewrite::probe() {
+  const auto is_gone = [this](const Piece& piece) {
+    return !piece.table.empty() && !engine_.stripe(piece.stripe).env().discarded_bytes(piece.table);
+  };
+  for (; !pieces_.empty() && is_gone(pieces_.back()); rounds_ = 0) pieces_.pop_back();
+  if (pieces_.empty()) return finish();
   const Piece& piece = pieces_.back();
   Engine& stripe = engine_.stripe(piece.stripe);
   bool compacted = false;
@@ -183,7 +250,15 @@ RangeRewrite::Progress RangeRewrite::probe() {
   if (compacted && ++rounds_ < kProbeRoundsMax) return Progress::kMore;
   rounds_ = 0;
   pieces_.pop_back();
-  if (!pieces_.empty()) return Progress::kMore;
+  return pieces_.empty() ? finish() : Progress::kMore;
+}
+
+RangeRewrite::Progress RangeRewrite::finish() {
+  if (confirm_) {
+    for (size_t stripe = 0; stripe < engine_.stripes(); ++stripe) engine_.empty_ranges(stripe).clear();  // rows were uncovered
+    phase_ = Phase::kSurvey;
+    return Progress::kMore;
+  }
   // A table that was being read when its compaction ended stays on disk until LevelDB writes the next one.
   return engine_.flush_in_turn(stripes()).ok() ? Progress::kDone : Progress::kFailed;
 }

@@ -8,14 +8,16 @@
 #include "storage/engine/fork_join.h"
 #include "storage/engine/key_layout.h"
 #include "storage/engine/stripe.h"
+#include "storage/engine/table_cache.h"
 
 namespace stator::storage {
 
-StripedEngine::StripedEngine(size_t count, StripeOptions options, bool manual)
-    : writers_(manual ? 1 : std::max<size_t>(options.writers, 1)),
-      manual_(manual),
+StripedEngine::StripedEngine(size_t count, StripeOptions options, const EngineOptions& totals)
+    : manual_(totals.background == DatabaseEnv::Background::kManual),
+      writers_(manual_ ? 1 : std::max<size_t>(options.writers, 1)),
       scheduler_(std::make_unique<CompactionScheduler>(count, CompactionLimits{.concurrent = writers_})),
       logs_(count > 1 ? std::make_unique<WalGroup>() : nullptr),
+      table_cache_(std::make_unique<TableCache>(totals.open_table_bytes, totals.open_files_max)),
       threads_(std::make_unique<ForkJoin>("item-writer")) {
   for (size_t i = 0; i < count; ++i) stripes_.push_back(std::make_unique<Stripe>(i, *scheduler_, logs_.get()));
   if (manual_) scheduler_->stop();
@@ -125,7 +127,7 @@ std::vector<Engine::Level> StripedEngine::levels() const {
 }
 
 uint64_t StripedEngine::memory_bytes() const {
-  uint64_t bytes = 0;
+  uint64_t bytes = table_cache_->bytes();
   for (const Engine* engine : engines_) bytes += engine->memory_bytes(engine == engines_.front());
   return bytes;
 }
@@ -136,11 +138,10 @@ uint64_t StripedEngine::approximate_bytes(std::string_view from, std::string_vie
   return bytes;
 }
 
-StripedEngine::Snapshots StripedEngine::take_snapshots() const {
+StripedEngine::Snapshots StripedEngine::take_snapshots(StripeRange wanted) const {
   Snapshots snapshots{};
-  snapshots.epoch = snapshot_epoch_;
-  ++open_snapshots_[snapshots.epoch % 2];
-  for (size_t i = 0; i < stripes(); ++i) {
+  snapshots.id = open_snapshots_.open();
+  for (size_t i = wanted.first; i <= wanted.last && i < stripes(); ++i) {
     snapshots.versions[i] = empty_ranges(i).version();
     snapshots[i] = engines_[i]->take_snapshot();
   }
@@ -148,13 +149,10 @@ StripedEngine::Snapshots StripedEngine::take_snapshots() const {
 }
 
 void StripedEngine::release_snapshots(const Snapshots& snapshots) const {
-  for (size_t i = 0; i < stripes(); ++i) engines_[i]->release_snapshot(snapshots[i]);
-  --open_snapshots_[snapshots.epoch % 2];
-}
-
-uint64_t StripedEngine::advance_snapshot_epoch() {
-  if (open_snapshots_[(snapshot_epoch_ + 1) % 2] == 0) ++snapshot_epoch_;
-  return snapshot_epoch_;
+  for (size_t i = 0; i < stripes(); ++i) {
+    if (snapshots[i] != nullptr) engines_[i]->release_snapshot(snapshots[i]);
+  }
+  open_snapshots_.close(snapshots.id);
 }
 
 Result<std::optional<std::string>> StripedEngine::get(std::string_view key, const Snapshots* snapshots) const {

@@ -11,7 +11,6 @@
 #pragma once
 
 #include <array>
-#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +19,7 @@
 
 #include "os/mutex.h"
 #include "storage/engine/engine.h"
+#include "storage/engine/open_snapshots.h"
 #include "storage/engine/stripes.h"
 #include "storage/files/wal_check.h"
 
@@ -59,6 +59,7 @@ class StripedEngine {
   // What scans have learned about its dead entries (stripe_cursor.h).
   EmptyRanges& empty_ranges(size_t stripe) const;
   ScanWaste& scan_waste(size_t stripe) const;
+  TableCache& table_cache() const { return *table_cache_; }
   // What the check of the write-ahead logs found, in all stripes.
   const WalReport& report() const { return report_; }
 
@@ -82,19 +83,18 @@ class StripedEngine {
   std::optional<Error> failure() const;
   int level0_files() const;  // of the stripe that has most
   std::vector<Engine::Level> levels() const;
-  uint64_t memory_bytes() const;  // of write buffers and the block cache
+  uint64_t memory_bytes() const;  // of write buffers, the block cache and open tables
   uint64_t approximate_bytes(std::string_view from, std::string_view to) const;
 
   // The stripes' snapshots are taken one after the other. They agree about the rows that no write changes meanwhile.
   struct Snapshots : std::array<const leveldb::Snapshot*, kStripesMax> {
-    uint64_t epoch = 0;
+    OpenSnapshots::Id id;
     std::array<uint64_t, kStripesMax> versions{};  // of the stripes' EmptyRanges
   };
-  Snapshots take_snapshots() const;
+  // A stripe that is left out is read as it is at the time of the read.
+  Snapshots take_snapshots(StripeRange wanted = kAllStripes) const;
   void release_snapshots(const Snapshots& snapshots) const;
-  // Advances the epoch unless a snapshot of the previous one is open, and returns it. So once the result has grown by two, all
-  // snapshots that were open at the earlier call are released. For one thread.
-  uint64_t advance_snapshot_epoch();
+  OpenSnapshots& open_snapshots() const { return open_snapshots_; }
   Result<std::optional<std::string>> get(std::string_view key, const Snapshots* snapshots = nullptr) const;
 
   // While more calls had +1 than -1, compactions that reads ask for are not held to their rate (compaction_scheduler.h).
@@ -104,7 +104,7 @@ class StripedEngine {
   void release_background();
 
  private:
-  StripedEngine(size_t count, StripeOptions options, bool manual);
+  StripedEngine(size_t count, StripeOptions options, const EngineOptions& totals);
   // striped_engine_open.cpp
   class Recovery;
   // Runs the step for all stripes on up to `width` threads of `threads`, and returns the first error.
@@ -112,15 +112,15 @@ class StripedEngine {
   Result<void> write_memory_table(size_t stripe);
   size_t width_for_waiting() const;
 
-  const size_t writers_;
   const bool manual_;  // background work runs on request, and nothing runs side by side
+  const size_t writers_;
   const std::unique_ptr<CompactionScheduler> scheduler_;
   const std::unique_ptr<WalGroup> logs_;  // null with one stripe
+  const std::unique_ptr<TableCache> table_cache_;
   std::vector<std::unique_ptr<Stripe>> stripes_;
   std::vector<Engine*> engines_;  // of stripes_
   WalReport report_;
-  std::atomic<uint64_t> snapshot_epoch_{0};
-  mutable std::array<std::atomic<uint32_t>, 2> open_snapshots_{};  // of even and of odd epochs
+  mutable OpenSnapshots open_snapshots_;
   os::Mutex write_mutex_;
   const std::unique_ptr<ForkJoin> threads_ GUARDED_BY(write_mutex_);
   uint64_t last_write_ GUARDED_BY(write_mutex_) = 0;

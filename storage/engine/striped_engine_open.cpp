@@ -35,7 +35,9 @@ EngineOptions share_of(EngineOptions totals, size_t stripe, size_t count) {
   if (count > 1)
     totals.write_buffer_bytes = totals.write_buffer_bytes / count * (3 * (count - 1) + 2 * stripe) / (4 * (count - 1));
   totals.table_bytes = std::max<size_t>(totals.table_bytes, table_file_bytes_for(totals.write_buffer_bytes));
-  totals.open_files_max /= static_cast<int>(count);
+  // LevelDB uses this number only if it cannot be given the shared cache.
+  const uint64_t affordable = totals.open_table_bytes / open_table_bytes_for(totals.table_bytes);
+  totals.open_files_max = static_cast<int>(std::min<uint64_t>(totals.open_files_max, affordable) / count);
   return totals;
 }
 
@@ -64,6 +66,7 @@ class StripedEngine::Recovery {
            StorageObserver& observer)
       : engine_(engine), files_(files), paths_(std::move(paths)), totals_(std::move(totals)), observer_(observer) {
     totals_.block_cache.reset(leveldb::NewLRUCache(totals_.block_cache_bytes));
+    totals_.table_cache = engine.table_cache_.get();
     found_.resize(paths_.size());
   }
 
@@ -193,8 +196,7 @@ Result<std::unique_ptr<StripedEngine>> StripedEngine::open(FileSystem& files, co
   STATOR_ASSERT(options.count >= 1 && options.count <= kStripesMax, "a store has one to eight stripes");
   if (auto created = create_stripe_folders(files, path, options.count); !created) return Failure(std::move(created.error()));
   std::vector<std::string> paths = stripe_paths(files, path);
-  const bool manual = totals.background == DatabaseEnv::Background::kManual;
-  std::unique_ptr<StripedEngine> engine(new StripedEngine(paths.size(), options, manual));
+  std::unique_ptr<StripedEngine> engine(new StripedEngine(paths.size(), options, totals));
   if (auto recovered = Recovery(*engine, files, std::move(paths), totals, observer).run(options.as_they_are); !recovered)
     return Failure(std::move(recovered.error()));
   for (const auto& stripe : engine->stripes_) engine->engines_.push_back(&stripe->engine());

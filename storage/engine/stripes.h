@@ -20,11 +20,12 @@ inline constexpr size_t kStripesMax = 8;
 // `key` is whole, with space and kind (key_layout.h).
 size_t stripe_of(std::string_view key, size_t stripes);
 
-// The first and the last stripe that may have rows in [lower, upper). REQUIRES: the range is within one kind of one space.
 struct StripeRange {
   size_t first = 0;
   size_t last = 0;
 };
+inline constexpr StripeRange kAllStripes{0, kStripesMax - 1};
+// The first and the last stripe that may have rows in [lower, upper). REQUIRES: the range is within one kind of one space.
 StripeRange stripes_of(std::string_view lower, std::string_view upper, size_t stripes);
 
 // The folder of a stripe. That of stripe 0 is `path` itself, as in stores that have no others.

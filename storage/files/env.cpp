@@ -154,9 +154,26 @@ constexpr std::string_view kGitIgnoreText = "# Created by Stator: this folder ho
 
 thread_local bool is_background_thread = false;
 
+// The table that this thread is opening, and the memory of the blocks that it has read from it.
+struct OpeningTable {
+  const leveldb::RandomAccessFile* file = nullptr;
+  uint64_t bytes = 0;
+};
+constinit thread_local OpeningTable t_opening_table;
+
+// A block ends with its type and a checksum of four bytes. If Snappy has compressed it, it begins with its original size.
+uint64_t uncompressed_bytes_of(std::string_view block) {
+  constexpr size_t kTrailerBytes = 5;
+  uint64_t bytes = block.size();
+  const bool is_compressed = block.size() > kTrailerBytes && block[block.size() - kTrailerBytes] == 1;
+  return is_compressed && take_varint(block, bytes) ? bytes : block.size();
+}
+
 }  // namespace
 
 bool in_background_thread() { return is_background_thread; }
+
+uint64_t take_bytes_of_opened_table() { return std::exchange(t_opening_table, {}).bytes; }
 
 std::unique_ptr<FileSystem> disk_file_system() { return std::make_unique<DiskFileSystem>(kPrivateFolderMode); }
 std::unique_ptr<FileSystem> shared_disk_file_system() { return std::make_unique<DiskFileSystem>(kSharedFolderMode); }
@@ -296,9 +313,19 @@ class DatabaseEnv::SyncedFile : public leveldb::WritableFile {
 // whose failure comes back from a later write and says no more than this status does.
 class DatabaseEnv::TableFile : public leveldb::RandomAccessFile {
  public:
-  TableFile(std::string name, leveldb::RandomAccessFile* file) : name_(std::move(name)), file_(file) {}
+  TableFile(const DatabaseEnv& env, std::string name, leveldb::RandomAccessFile* file)
+      : env_(env), name_(std::move(name)), file_(file) {
+    t_opening_table = {this, 0};
+  }
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
-    return as_damage(ReadScope::read(*file_, offset, size, result, scratch), name_);
+    if (const auto table_bytes = is_background_thread ? env_.discarded_bytes(name_) : std::nullopt) {
+      *result = empty_part_of_table(*table_bytes, offset, {scratch, size});
+      return leveldb::Status::OK();
+    }
+    const leveldb::Status status = ReadScope::read(*file_, offset, size, result, scratch);
+    if (t_opening_table.file == this && status.ok())
+      t_opening_table.bytes += uncompressed_bytes_of({result->data(), result->size()});
+    return as_damage(status, name_);
   }
   static leveldb::Status as_damage(const leveldb::Status& status, const std::string& name) {
     // LevelDB opens only what it needs. A NotFound would be taken for a row that is not there.
@@ -307,6 +334,7 @@ class DatabaseEnv::TableFile : public leveldb::RandomAccessFile {
   }
 
  private:
+  const DatabaseEnv& env_;
   const std::string name_;
   const std::unique_ptr<leveldb::RandomAccessFile> file_;
 };
@@ -342,6 +370,21 @@ bool DatabaseEnv::is_being_written(const std::string& name) const {
   return writing_.contains(name);
 }
 
+void DatabaseEnv::discard_table(const std::string& name, uint64_t bytes) {
+  std::unique_lock lock(latch_mutex_);
+  discarded_.emplace(name, bytes);
+  lock.unlock();
+  if (files_.FileExists(name)) return;
+  lock.lock();
+  discarded_.erase(name);  // A compaction has removed it since it was listed.
+}
+
+std::optional<uint64_t> DatabaseEnv::discarded_bytes(const std::string& name) const {
+  const std::lock_guard lock(latch_mutex_);
+  const auto found = discarded_.find(name);
+  return found == discarded_.end() ? std::nullopt : std::optional(found->second);
+}
+
 void DatabaseEnv::latch(const leveldb::Status& status) {
   if (status.ok()) return;
   std::lock_guard lock(latch_mutex_);
@@ -373,7 +416,7 @@ leveldb::Status DatabaseEnv::NewRandomAccessFile(const std::string& name, leveld
   const leveldb::Status status = salvage_ != nullptr && name.ends_with(".ldb")
                                      ? open_salvaged_table(files_, name, *salvage_, &inner)
                                      : files_.NewRandomAccessFile(name, &inner);
-  *file = status.ok() ? new TableFile(name, inner) : nullptr;
+  *file = status.ok() ? new TableFile(*this, name, inner) : nullptr;
   return TableFile::as_damage(status, name);
 }
 
@@ -404,11 +447,15 @@ leveldb::Status DatabaseEnv::RenameFile(const std::string& from, const std::stri
 }
 
 leveldb::Status DatabaseEnv::RemoveFile(const std::string& name) {
+  ++counters_.table_changes;  // A long compaction also writes memory tables, and removes the log of each.
   // After a failed sync nobody knows which files the next start needs. LevelDB takes a failed rename for one that did not
   // happen, and would remove the MANIFEST that CURRENT names.
   if (const leveldb::Status failed = latched(); !failed.ok()) return failed;
   if (hooks_ != nullptr && is_log(name)) hooks_->log_removed(name);
-  return files_.RemoveFile(name);
+  const leveldb::Status status = files_.RemoveFile(name);
+  const std::lock_guard lock(latch_mutex_);
+  discarded_.erase(name);
+  return status;
 }
 
 void DatabaseEnv::Schedule(void (*function)(void*), void* argument) {
@@ -447,6 +494,7 @@ void DatabaseEnv::release_background() {
 uint64_t DatabaseEnv::run_work(const Work& work) {
   const uint64_t before = counters_.table_bytes;
   work.function(work.argument);  // may call Schedule
+  ++counters_.table_changes;
   return counters_.table_bytes - before;
 }
 

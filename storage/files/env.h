@@ -22,8 +22,10 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <thread>
@@ -77,6 +79,7 @@ struct EnvCounters {
   std::atomic<uint64_t> table_bytes{0};
   std::atomic<uint64_t> syncs{0};          // of files
   std::atomic<uint64_t> directory_syncs{0};
+  std::atomic<uint64_t> table_changes{0};  // grows soon after each change of the database's set of tables
 };
 
 // What the owner of a database learns of its files, and decides about its background work. Called on LevelDB's threads.
@@ -101,6 +104,8 @@ class SalvagePolicy;
 
 // Whether the calling thread is one on which a DatabaseEnv runs compactions.
 bool in_background_thread();
+// The memory of the index and the filter of the table that the calling thread has just opened.
+uint64_t take_bytes_of_opened_table();
 
 // The Env of one database: syncs as described above, and runs its compactions on a thread of its own, so that
 // a long compaction of items/ never blocks the flush of log/ (LevelDB's default is one thread for a whole
@@ -123,6 +128,11 @@ class DatabaseEnv : public leveldb::EnvWrapper {
   const EnvCounters& counters() const { return counters_; }
   // The file is open for writing: its end may be on its way.
   bool is_being_written(const std::string& name) const;
+  // From now on, compactions take this table for an empty one, and so delete it without reading it. Other reads may or may not find
+  // its rows until then. Nothing is stored, so a restart undoes it. `bytes` is the size that the MANIFEST names.
+  void discard_table(const std::string& name, uint64_t bytes);
+  // Returns that size until the file is removed.
+  std::optional<uint64_t> discarded_bytes(const std::string& name) const;
 
   // Waits until all queued work, and what it queues itself, has run. In kThread: until the thread is idle.
   void run_background();
@@ -164,6 +174,7 @@ class DatabaseEnv : public leveldb::EnvWrapper {
   mutable std::mutex latch_mutex_;
   leveldb::Status latched_;             // by latch_mutex_
   std::multiset<std::string> writing_;  // by latch_mutex_: names
+  std::map<std::string, uint64_t> discarded_;  // by latch_mutex_
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;

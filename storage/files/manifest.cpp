@@ -92,6 +92,11 @@ std::string numbered_file(uint64_t number, const char* suffix) {
   return std::string(digits.data()) + suffix;
 }
 
+std::string user_key_of(std::string_view key) {
+  constexpr size_t kSuffixBytes = 8;
+  return std::string(key.substr(0, key.size() - std::min(key.size(), kSuffixBytes)));
+}
+
 leveldb::Status scan_manifest(leveldb::Env& files, const std::string& path, uint64_t corrected_bits_max, ManifestState& state,
                               RecordFileScan& scan) {
   const auto accept = [&state](std::string_view edit) { return take_manifest_edit(edit, state) ? "" : "not a version edit"; };

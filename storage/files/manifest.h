@@ -17,6 +17,9 @@ std::string numbered_file(uint64_t number, const char* suffix);
 // The first number in a file's name, or 0 if it has none.
 uint64_t number_in_name(std::string_view name);
 
+// Removes the sequence number and the type from a key of a table file or a MANIFEST.
+std::string user_key_of(std::string_view key);
+
 // Adds the edits of the file to `state`, up to the first bad one. The memory grows only with the tables that exist at one time.
 leveldb::Status scan_manifest(leveldb::Env& files, const std::string& path, uint64_t corrected_bits_max, ManifestState& state,
                               RecordFileScan& scan);

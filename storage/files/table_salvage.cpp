@@ -31,7 +31,6 @@ namespace {
 
 constexpr size_t kTableFooterBytes = 48;
 constexpr size_t kBlockTrailerBytes = 5;
-constexpr size_t kInternalKeySuffix = 8;  // sequence number and type
 
 bool is_footer(std::string_view bytes, uint64_t offset) {
   if (bytes.size() != kTableFooterBytes || !bytes.ends_with(kTableMagic)) return false;
@@ -81,10 +80,6 @@ void make_empty_footer(std::span<char> bytes) {
   std::ranges::fill(bytes, '\0');
   bytes[1] = bytes[3] = sizeof(uint32_t);
   std::ranges::copy(kTableMagic, bytes.last(kTableMagic.size()).begin());
-}
-
-std::string user_key_of(std::string_view key) {
-  return std::string(key.substr(0, key.size() - std::min(key.size(), kInternalKeySuffix)));
 }
 
 // Reads one block or the footer. `file` is null if it could not be opened.
@@ -225,9 +220,7 @@ class SalvagedTable final : public leveldb::RandomAccessFile {
       if (found && !found->ranges.empty() && policy_.accept(found->ranges)) survey_ = std::move(*found);
     }
     if (!survey_.covers(offset)) return status;
-    const bool footer = offset + size == survey_.table_bytes && size == kTableFooterBytes;
-    footer ? make_empty_footer({scratch, size}) : make_empty_block({scratch, size});
-    *result = {scratch, size};
+    *result = empty_part_of_table(survey_.table_bytes, offset, {scratch, size});
     return leveldb::Status::OK();
   }
 
@@ -242,6 +235,12 @@ class SalvagedTable final : public leveldb::RandomAccessFile {
 };
 
 }  // namespace
+
+leveldb::Slice empty_part_of_table(uint64_t table_bytes, uint64_t offset, std::span<char> part) {
+  const bool is_end = offset + part.size() == table_bytes && part.size() == kTableFooterBytes;
+  is_end ? make_empty_footer(part) : make_empty_block(part);
+  return {part.data(), part.size()};
+}
 
 leveldb::Status open_salvaged_table(FileSystem& files, const std::string& path, SalvagePolicy& policy,
                                     leveldb::RandomAccessFile** file) {

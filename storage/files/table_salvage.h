@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,9 @@ class SalvagePolicy {
 // Takes the place of NewRandomAccessFile for a table. `files` and `policy` outlive the file.
 leveldb::Status open_salvaged_table(FileSystem& files, const std::string& path, SalvagePolicy& policy,
                                     leveldb::RandomAccessFile** file);
+
+// Fills `part` with what an empty table of `table_bytes` would have at `offset`: its footer, or an empty block.
+leveldb::Slice empty_part_of_table(uint64_t table_bytes, uint64_t offset, std::span<char> part);
 
 // Reads a whole table, and returns the ranges of its bad blocks. There are none if the database does not list the file.
 Result<std::vector<LostRange>> find_lost_ranges(FileSystem& files, const std::string& path);

@@ -9,6 +9,7 @@
 
 #include "cluster/log/log_entry.h"
 #include "model/assert.h"
+#include "storage/engine/range_rewrite.h"
 #include "storage/files/slice.h"
 
 namespace stator::storage {
@@ -30,11 +31,6 @@ class RowKey {
  private:
   std::string key_;
 };
-
-// Behind the last row of the kind in `range`, as a whole key.
-std::string end_of(SpaceId space, RowKind kind, const model::KeyRange& range) {
-  return range.to.empty() ? model::prefix_end(kind_prefix(space, kind)) : row_key(space, kind, range.to);
-}
 
 void add_rows(std::vector<AppliedRows::Row>& out, SpaceId space, std::span<const RowChange> rows) {
   for (const RowChange& row : rows) out.emplace_back(row_key(space, row.kind, row.key), row.value);
@@ -129,6 +125,8 @@ Result<void> ItemStore::load() {
   return {};
 }
 
+ItemStore::ItemStore(std::unique_ptr<StripedEngine> engine) : engine_(std::move(engine)) {}
+
 ItemStore::~ItemStore() {
   engine_->release_background();  // or a manual one would make the write wait for ever
   (void)write_back();             // what cannot be written is replayed
@@ -148,9 +146,15 @@ Result<std::optional<std::string>> ItemStore::get(std::string_view key, const Sn
 
 RowIterator ItemStore::scan(SpaceId space, RowKind kind, const model::KeyRange& range,
                             const ScanOptions& options, const Snapshot* snapshot) const {
-  const Snapshot now = snapshot && *snapshot ? Snapshot() : this->snapshot();
-  return {now ? now : *snapshot, row_key(space, kind, range.from), end_of(space, kind, range), options.forward,
-          options.fill_cache};
+  auto [from, to] = stored_range(space, kind, range);
+  const StripeRange stripes = stripes_of(from, to, engine_->stripes());
+  const Snapshot now = snapshot && *snapshot ? Snapshot() : Snapshot(*engine_, applied_rows_, stripes);
+  return {now ? now : *snapshot, std::move(from), std::move(to), options.forward, options.fill_cache};
+}
+
+Snapshot ItemStore::snapshot_of_items(SpaceId space, const model::KeyRange& items) const {
+  const auto [from, to] = stored_range(space, RowKind::kItem, items);
+  return {*engine_, applied_rows_, stripes_of(from, to, engine_->stripes())};
 }
 
 Result<PartitionState> ItemStore::partition_state(PartitionId partition, const Snapshot* snapshot) const {
@@ -195,7 +199,8 @@ uint64_t ItemStore::approximate_bytes(SpaceId space) const {
 }
 
 uint64_t ItemStore::approximate_bytes(SpaceId space, RowKind kind, const model::KeyRange& range) const {
-  return engine_->approximate_bytes(row_key(space, kind, range.from), end_of(space, kind, range));
+  const auto [from, to] = stored_range(space, kind, range);
+  return engine_->approximate_bytes(from, to);
 }
 
 bool ItemStore::holds(PartitionId partition) const {

@@ -28,6 +28,8 @@
 
 namespace stator::storage {
 
+class RangeRewrite;
+
 struct RowChange {
   RowKind kind = RowKind::kItem;
   std::string key;                   // without space and kind
@@ -71,6 +73,8 @@ class ItemStore {
 
   // --- Reading ---
   Snapshot snapshot() const { return Snapshot(*engine_, applied_rows_); }
+  // Only for these items and their local index entries. It touches no other stripes than theirs.
+  Snapshot snapshot_of_items(SpaceId space, const model::KeyRange& items) const;
   // nullopt where there is no such row. Without a snapshot: as of now.
   Result<std::optional<std::string>> get(SpaceId space, RowKind kind, std::string_view key,
                                          const Snapshot* snapshot = nullptr) const;
@@ -137,7 +141,8 @@ class ItemStore {
   // the caller (one thread of the applier), since a burst of deletions slows every reader. Where a read fails the space is passed
   // over until the next start; an error says that the engine has failed.
   // One call takes several such steps if the spaces are small, or if very many of them wait. It holds no lock while it reads, and
-  // after a restart it goes on where it was.
+  // after a restart it goes on where it was. Table files that have only such rows are discarded first, without being read. That
+  // waits for the snapshots that may read them.
   Result<bool> delete_dropped_rows(size_t rows_max);
   bool has_dropped_rows() const;
   // Spaces that were used and hold no rows any more, as ranges [first, second) of their numbers.
@@ -155,7 +160,7 @@ class ItemStore {
   void forget_garbage(const Garbage& freed);
 
   // --- Deleted tables that are kept for their streams (item_store_deleted_tables.cpp) ---
-  // Whether the partition's table is deleted and no backup needs its items, so that any of them may be missing.
+  // Whether the partition's table is deleted and no backup needs its items, so that any of them may be missing or outdated.
   Result<bool> has_given_up_items(const PartitionState& state, const Snapshot& snapshot) const;
   // Passes the items of such tables to delete_dropped_rows(), once two calls in a row have found them unused. For one thread.
   void drop_items_of_deleted_tables();
@@ -183,7 +188,7 @@ class ItemStore {
     bool counts_approximate = false;
   };
   static Held held_of(const PartitionState& state);
-  explicit ItemStore(std::unique_ptr<StripedEngine> engine) : engine_(std::move(engine)) {}
+  explicit ItemStore(std::unique_ptr<StripedEngine> engine);
   Engine& first() const { return engine_->stripe(0); }  // which has the store's own rows
   Result<void> load();
   Result<void> load_state(std::string_view key, std::string_view value);
@@ -205,9 +210,12 @@ class ItemStore {
   struct DeletionStep;
   void load_deletion_position(SpaceId space, std::string_view saved);
   Result<bool> delete_some(const Dropped& dropped, size_t rows_max);
+  bool discard_some_tables(const Dropped& dropped, const DeletionStep& step);
+  bool confirm_unused(const Dropped& dropped, std::span<const Engine::Table> tables) const;
   Result<void> find_in_space(const Dropped& dropped, size_t rows_max, DeletionStep& step) const;
   Result<void> find_strays(SpaceId space, size_t rows_max, DeletionStep& step) const;
   Result<void> write_deletions(const Dropped& dropped, DeletionStep& step);
+  Result<std::vector<PartitionState>> holders_of(SpaceId space) const;
   Result<std::vector<model::KeyRange>> unused_ranges(SpaceId space) const;
   // item_store_garbage.cpp. All require mutex_, and the first two write_mutex_ as well.
   void count_garbage(const Changes& changes, const ApplyBatch& batch, std::vector<AppliedRows::Row>& rows);
@@ -236,9 +244,13 @@ class ItemStore {
   // By mutex_: the spaces that may be of a deleted table, and whether the last check found their items unused.
   std::unordered_map<SpaceId, bool> schemas_to_check_;
   std::deque<Dropped> dropped_;  // by mutex_: to be deleted, in this order
-  // These two belong to the thread that calls delete_dropped_rows().
+  // These belong to the thread that calls delete_dropped_rows().
   std::unordered_map<SpaceId, DeletionPosition> deletion_positions_;
   uint64_t deleted_bytes_ = 0;  // of dropped_.front(), since the start of the process
+  // The discarding of the table files of dropped_.front(). It begins again if more partitions leave the space meanwhile.
+  std::unique_ptr<RangeRewrite> discard_;
+  uint32_t discard_scope_ = 0;
+  bool has_discarded_ = false;  // a restart that loses this leaves at worst some unused expiry rows
   bool unsynced_ = false;    // by write_mutex_: something was written since the last sync
   uint64_t next_space_ = 1;  // by write_mutex_
 };

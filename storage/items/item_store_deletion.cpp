@@ -1,4 +1,4 @@
-// Rows that nobody uses any more, a few at a time (item_store.h).
+// Deletes the rows that nobody uses any more (item_store.h): first whole table files of them, and then the rest, a few at a time.
 //
 // LevelDB's iterators pass over deleted rows one by one, which takes minutes in a large table. So the rows are looked for without
 // a lock, the position is saved with each batch, and rows at both ends of a large space stop the iterators of its neighbours.
@@ -6,8 +6,10 @@
 #include <array>
 #include <ranges>
 
+#include "model/assert.h"
 #include "model/key.h"
 #include "model/row_range.h"
+#include "storage/engine/range_rewrite.h"
 #include "storage/items/item_store.h"
 #include "storage/files/crc32c.h"
 #include "storage/files/slice.h"
@@ -49,6 +51,14 @@ uint32_t deletion_scope(bool whole, bool items_only, const std::vector<model::Ke
   return crc32c(text);
 }
 
+// Whether the table may have a row of an item in `items`. REQUIRES: all its rows are of one space.
+bool may_have_items(const Engine::Table& table, const model::KeyRange& items) {
+  const std::string_view first = table.first, last = table.last;
+  if (first.size() < kRowKeyPrefix || !last.starts_with(first.substr(0, kRowKeyPrefix))) return true;
+  if (!model::begins_with_item(static_cast<RowKind>(first[kRowKeyPrefix - 1]))) return true;
+  return last.substr(kRowKeyPrefix) >= items.from && (items.to.empty() || first.substr(kRowKeyPrefix) < items.to);
+}
+
 }  // namespace
 
 struct ItemStore::DeletionStep {
@@ -80,11 +90,13 @@ Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
       is_behind = dropped_.size() > kDroppedSpacesBehind;
     }
     auto more = delete_some(dropped, rows_max);
-    if (more && *more && is_behind) continue;
+    if (more && *more && is_behind && !(discard_ && discard_->is_running())) continue;
     if (more && *more) return true;
     if (auto failed = engine_->failure()) return Failure(std::move(*failed));
     if (!more) first().tell_rows_kept(more.error());
     deleted_bytes_ = 0;
+    discard_.reset();
+    has_discarded_ = false;
     std::lock_guard lock(mutex_);
     dropped_.pop_front();
     if (dropped.whole && !dropped.items_only) {
@@ -127,6 +139,8 @@ Result<bool> ItemStore::delete_some(const Dropped& dropped, size_t rows_max) {
   const auto saved = deletion_positions_.find(dropped.space);
   const bool resumes = saved != deletion_positions_.end() && saved->second.scope == step.position.scope;
   if (resumes) step.position = saved->second;
+  // Discarding a table uncovers the rows that its markers had deleted. Before the position, nothing would delete them again.
+  if (!resumes && discard_some_tables(dropped, step)) return true;
   auto found = dropped.whole ? find_in_space(dropped, rows_max, step) : find_strays(dropped.space, rows_max, step);
   if (!found) return Failure(std::move(found.error()));
   const bool more = !step.position.key.empty();
@@ -140,6 +154,59 @@ Result<bool> ItemStore::delete_some(const Dropped& dropped, size_t rows_max) {
   deletion_positions_.erase(dropped.space);
   if (more) deletion_positions_.emplace(dropped.space, std::move(step.position));
   return more;
+}
+
+// Returns whether there is more of that to do. What it leaves, for example for lack of room, is deleted row by row.
+bool ItemStore::discard_some_tables(const Dropped& dropped, const DeletionStep& step) {
+  if (!discard_ || (!discard_->is_running() && discard_scope_ != step.position.scope)) {
+    discard_scope_ = step.position.scope;
+    std::vector<StoredRange> ranges;
+    if (dropped.items_only) {
+      ranges = bulk_ranges(dropped.space, {});
+    } else if (dropped.whole) {
+      auto [begin, end] = fences_of(dropped.space);
+      ranges.push_back({begin + '\0', std::move(end)});
+    }
+    for (const model::KeyRange& items : step.unused)
+      std::ranges::move(bulk_ranges(dropped.space, items), std::back_inserter(ranges));
+    const auto confirm = [this, dropped](std::span<const Engine::Table> tables) { return confirm_unused(dropped, tables); };
+    discard_ = std::make_unique<RangeRewrite>(*engine_, std::move(ranges), confirm);
+  }
+  if (discard_->is_running()) discard_->step();
+  has_discarded_ = has_discarded_ || discard_->has_discarded();
+  return discard_->is_running() || discard_scope_ != step.position.scope;
+}
+
+// A wrong range would destroy live rows, so each table is compared with the partitions again, without the ranges that chose it.
+bool ItemStore::confirm_unused(const Dropped& dropped, std::span<const Engine::Table> tables) const {
+  std::unique_lock writing(write_mutex_);
+  const auto holders = holders_of(dropped.space);
+  writing.unlock();
+  if (!holders) return false;
+  if (dropped.items_only) {
+    const Snapshot now = snapshot();
+    const auto has_given_up = [&](const PartitionState& holder) {
+      const auto given_up = has_given_up_items(holder, now);
+      return given_up && *given_up;
+    };
+    if (!std::ranges::all_of(*holders, has_given_up)) return false;
+  } else if (dropped.whole) {
+    const std::lock_guard lock(mutex_);
+    STATOR_ASSERT(!references_.contains(dropped.space), "nobody uses a space whose tables are all discarded");
+  }
+  const std::string prefix = space_prefix(dropped.space);
+  for (const Engine::Table& table : tables) {
+    const bool is_in_space = dropped.space != SpaceId(0) && table.first.starts_with(prefix) && table.last.starts_with(prefix);
+    STATOR_ASSERT(is_in_space, "a discarded table has only rows of the dropped space");
+    if (dropped.items_only) {
+      const bool has_one_kind = table.last.starts_with(table.first.substr(0, kRowKeyPrefix));
+      STATOR_ASSERT(has_one_kind && goes_with_deleted_items(table.first), "a deleted table keeps the rows that its streams need");
+      continue;
+    }
+    for (const PartitionState& holder : *holders)
+      STATOR_ASSERT(!may_have_items(table, holder.applied.range), "a discarded table has no row of a partition");
+  }
+  return true;
 }
 
 // Requires write_mutex_.
@@ -194,8 +261,8 @@ Result<void> ItemStore::find_in_space(const Dropped& dropped, size_t rows_max, D
   return {};
 }
 
-// Which items of the space belong to none of those that have it, in order. Nothing where nobody has it any more.
-Result<std::vector<model::KeyRange>> ItemStore::unused_ranges(SpaceId space) const {
+// Requires write_mutex_.
+Result<std::vector<PartitionState>> ItemStore::holders_of(SpaceId space) const {
   std::vector<PartitionId> holders;
   {
     std::lock_guard lock(mutex_);
@@ -203,12 +270,21 @@ Result<std::vector<model::KeyRange>> ItemStore::unused_ranges(SpaceId space) con
       if (held.space == space) holders.push_back(partition);
     }
   }
-  std::vector<model::KeyRange> used;
+  std::vector<PartitionState> states;
   for (const PartitionId partition : holders) {
     auto state = partition_state(partition);
     if (!state) return Failure(std::move(state.error()));
-    used.push_back(std::move(state->applied.range));
+    states.push_back(std::move(*state));
   }
+  return states;
+}
+
+// Which items of the space belong to none of those that have it, in order. Nothing where nobody has it any more.
+Result<std::vector<model::KeyRange>> ItemStore::unused_ranges(SpaceId space) const {
+  auto holders = holders_of(space);
+  if (!holders) return Failure(std::move(holders.error()));
+  std::vector<model::KeyRange> used;
+  for (PartitionState& state : *holders) used.push_back(std::move(state.applied.range));
   std::sort(used.begin(), used.end(), [](const auto& a, const auto& b) { return a.from < b.from; });
   std::vector<model::KeyRange> unused;
   std::string from;
@@ -227,7 +303,7 @@ Result<void> ItemStore::find_strays(SpaceId space, size_t rows_max, DeletionStep
   const std::vector<model::KeyRange>& unused = step.unused;
   // Of a kind that is not in the order of items all rows are looked at, where there are items to be deleted. Found out only at the
   // beginning: to look again is to pass over all that was deleted.
-  std::vector<model::KeyRange> scattered(resume.empty() ? 0 : 1);
+  std::vector<model::KeyRange> scattered(resume.empty() && !has_discarded_ ? 0 : 1);
   for (size_t i = 0; i < unused.size() && scattered.empty(); ++i) {
     const RecordIterator items(*this, space, unused[i]);
     if (auto status = items.status(); !status) return status;

@@ -9,11 +9,21 @@
 
 namespace stator::storage {
 
+StoredRange stored_range(SpaceId space, RowKind kind, const model::KeyRange& range) {
+  return {row_key(space, kind, range.from),
+          range.to.empty() ? model::prefix_end(kind_prefix(space, kind)) : row_key(space, kind, range.to)};
+}
+
+std::vector<StoredRange> bulk_ranges(SpaceId space, const model::KeyRange& items) {
+  return {stored_range(space, RowKind::kItem, items), stored_range(space, RowKind::kLocalIndex, items),
+          stored_range(space, RowKind::kTombstone, items)};
+}
+
 struct Snapshot::State {
   // A write that some stripes have and others lack consists of rows that the frozen generations have too, or that no partition
   // owns.
-  State(const StripedEngine& striped, AppliedRows& rows) : engine(striped), applied(rows) {
-    generations = applied.freeze([this] { stripes = engine.take_snapshots(); });
+  State(const StripedEngine& striped, AppliedRows& rows, StripeRange wanted) : engine(striped), applied(rows) {
+    generations = applied.freeze([this, wanted] { stripes = engine.take_snapshots(wanted); });
   }
   ~State() { engine.release_snapshots(stripes); }
   State(const State&) = delete;
@@ -25,7 +35,12 @@ struct Snapshot::State {
   AppliedRows::Generations generations;
 };
 
-Snapshot::Snapshot(const StripedEngine& engine, AppliedRows& applied) : state_(std::make_shared<State>(engine, applied)) {}
+Snapshot::Snapshot(const StripedEngine& engine, AppliedRows& applied, StripeRange stripes)
+    : state_(std::make_shared<State>(engine, applied, stripes)) {}
+
+void Snapshot::restrict_to(SpaceId space, const model::KeyRange& items) const {
+  state_->engine.open_snapshots().restrict_to(state_->stripes.id, bulk_ranges(space, items));
+}
 
 Result<std::optional<std::string>> Snapshot::get(std::string_view key) const {
   if (const auto* row = find_row(state_->generations, key)) return *row;

@@ -8,11 +8,18 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/engine/key_layout.h"
 #include "storage/engine/stripe_cursor.h"
 #include "storage/engine/striped_engine.h"
 #include "storage/items/applied_rows.h"
 
 namespace stator::storage {
+
+// The keys of the rows of one kind within `range`.
+StoredRange stored_range(SpaceId space, RowKind kind, const model::KeyRange& range);
+// The keys of the rows that take nearly all the space of a range of items: the items, their tombstones, and their local index
+// entries.
+std::vector<StoredRange> bulk_ranges(SpaceId space, const model::KeyRange& items);
 
 // The store as of one moment, for reads that must agree with each other. Movable; released with its last iterator. It
 // keeps old versions of rows on disk while it lives: keep it for one page or one paced scan. Any thread; must
@@ -20,13 +27,15 @@ namespace stator::storage {
 class Snapshot {
  public:
   Snapshot() = default;
-  Snapshot(const StripedEngine& engine, AppliedRows& applied);
+  Snapshot(const StripedEngine& engine, AppliedRows& applied, StripeRange stripes = kAllStripes);
   Snapshot(Snapshot&&) = default;
   Snapshot& operator=(Snapshot&&) = default;
   explicit operator bool() const { return state_ != nullptr; }
 
   // By a whole key.
   Result<std::optional<std::string>> get(std::string_view key) const;
+  // For a snapshot that stays open for long. It then delays the deletion of only these items, and of their space as a whole.
+  void restrict_to(SpaceId space, const model::KeyRange& items) const;
 
  private:
   friend class RowIterator;

@@ -127,6 +127,7 @@ Result<std::unique_ptr<SnapshotReader>> SnapshotReader::open(const ItemStore& it
   Snapshot snapshot = items.snapshot();
   auto state = items.partition_state(partition, &snapshot);
   if (!state) return Failure(std::move(state.error()));
+  snapshot.restrict_to(state->space, state->applied.range);
   return std::unique_ptr<SnapshotReader>(
       new SnapshotReader(items, std::move(snapshot), std::move(*state), piece_bytes, changes));
 }

@@ -61,6 +61,13 @@ def noise(size):
     return {"B": base64.b64encode(os.urandom(size)).decode()}
 
 
+def encryption_flags(folder):
+    key_file = folder / "master.key"
+    key_file.write_text(os.urandom(32).hex())
+    key_file.chmod(0o600)
+    return ["--encrypt-data", "on", "--master-key", f"file:{key_file}"]
+
+
 def test_a_start_needs_no_memory_for_the_compactions_of_an_earlier_release(own_server, tmp_path):
     folder = tmp_path / "data"
     server = own_server(data_dir=folder, args=["--memory", "512MB"])
@@ -81,20 +88,8 @@ def test_a_start_needs_no_memory_for_the_compactions_of_an_earlier_release(own_s
 
 
 def test_a_running_server_keeps_its_encrypted_manifests_short(own_server, tmp_path):
-    folder, key_file = tmp_path / "data", tmp_path / "master.key"
-    key_file.write_text(os.urandom(32).hex())
-    key_file.chmod(0o600)
-    server = own_server(
-        data_dir=folder,
-        args=[
-            "--memory",
-            "256MB",
-            "--encrypt-data",
-            "on",
-            "--master-key",
-            f"file:{key_file}",
-        ],
-    )
+    folder = tmp_path / "data"
+    server = own_server(data_dir=folder, args=["--memory", "256MB", *encryption_flags(tmp_path)])
     table = tables.create(server.client(), sort_key=True)
     # One partition key means one stripe, and a MANIFEST has the first and last key of each table.
     keys = [{"pk": {"S": "p" * 2048}, "sk": {"S": str(number).ljust(1024)}} for number in range(25)]
@@ -103,11 +98,7 @@ def test_a_running_server_keeps_its_encrypted_manifests_short(own_server, tmp_pa
     def is_folded():
         nonlocal largest, rounds
         rounds += 1
-        put_batch(
-            server,
-            table,
-            [key | {"round": {"N": str(rounds)}, "noise": noise(50_000)} for key in keys],
-        )
+        put_batch(server, table, [key | {"round": {"N": str(rounds)}, "noise": noise(50_000)} for key in keys])
         size = max(path.stat().st_size for path in manifests(folder))
         largest = max(largest, size)
         assert largest < 2 * MIB
@@ -121,43 +112,25 @@ def test_a_running_server_keeps_its_encrypted_manifests_short(own_server, tmp_pa
     assert [item["round"]["N"] for item in tables.scan_all(server.client(), table)] == [str(rounds)] * len(keys)
 
 
-def test_a_start_during_a_deletion_does_not_read_the_deleted_rows(own_server, tmp_path):
-    items, item_bytes = 200_000, 1_000
-    folder = tmp_path / "data"
-    server = own_server(data_dir=folder, args=["--memory", "512MB", "--scrub-rate", "0"])
+def stored_bytes(server):
+    return sum(map(float, re.findall(r'(?m)^stator_leveldb_bytes{database="items".* (\S+)$', server.metrics())))
+
+
+def test_a_large_table_is_freed_without_being_read_also_through_a_kill(own_server, tmp_path):
+    items, item_bytes = 10_000, 50_000
+    server = own_server(data_dir=tmp_path / "data", args=["--memory", "256MB", "--scrub-rate", "0", *encryption_flags(tmp_path)])
     before, deleted, after = (tables.create(server.client()) for _ in range(3))
+    value = noise(item_bytes)
     for first in range(0, items, 25):
-        put_batch(
-            server,
-            deleted,
-            [{"pk": {"S": str(first + i)}, "noise": noise(item_bytes)} for i in range(25)],
-        )
-    server.stop()
-    server.start()
+        put_batch(server, deleted, [{"pk": {"S": str(first + i)}, "noise": value} for i in range(25)])
+        for table in (before, after):
+            put_batch(server, table, [{"pk": {"S": str(first)}}])
     server.client().delete_table(TableName=deleted)
-    read = io_bytes(server, "rchar")
-    wait_until(
-        lambda: io_bytes(server, "rchar") - read > items * item_bytes * 0.7,
-        "most rows are deleted",
-        interval=0.01,
-    )
-    server.stop()
+    wait_until(lambda: stored_bytes(server) < items * item_bytes * 0.8, "the first files are gone", interval=0.01)
+    server.kill()
 
     server.start()
+    wait_until(lambda: stored_bytes(server) < items * item_bytes / 20, "the space is freed")
+    assert io_bytes(server, "rchar") < items * item_bytes
     for table in (before, after):
-        server.client().put_item(TableName=table, Item={"pk": {"S": "0"}})
-        assert len(tables.scan_all(server.client(), table)) == 1
-    assert io_bytes(server, "rchar") < items * item_bytes / 2
-
-    def stored_bytes():
-        return sum(
-            map(
-                float,
-                re.findall(
-                    r'(?m)^stator_leveldb_bytes{database="items".* (\S+)$',
-                    server.metrics(),
-                ),
-            )
-        )
-
-    wait_until(lambda: stored_bytes() < items * item_bytes / 10, "the space is freed")
+        assert len(tables.scan_all(server.client(), table)) == items / 25

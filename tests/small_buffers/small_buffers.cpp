@@ -35,5 +35,8 @@ leveldb::Cache* leveldb::NewLRUCache(size_t capacity) {
 leveldb::Status leveldb::DB::Open(const Options& options, const std::string& name, DB** dbptr) {
   Options small = options;
   small.write_buffer_size = kWriteBufferBytes;
+  // The server returns its own cache of tables from the next call (storage/engine/table_cache.h), and passes later calls on to
+  // here.
+  delete NewLRUCache(0);
   return original_of(&Open)(small, name, dbptr);
 }

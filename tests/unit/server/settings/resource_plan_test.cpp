@@ -55,8 +55,7 @@ void expect_shares_add_up(PlanInput input) {
     input.has_region = (kind & 2U) != 0;
     const ResourcePlan plan = plan_resources(input);
     EXPECT_EQ(plan.memory.total(), input.resources.memory_bytes) << kind;
-    const uint64_t tables = plan.open_tables * std::max(plan.write_buffer_bytes / 32, mebibytes(2)) / 50;
-    EXPECT_LE(plan.write_buffer_bytes * 9 / 4 + plan.block_cache_bytes + tables, plan.memory.storage + plan.open_tables);
+    EXPECT_EQ(plan.write_buffer_bytes * 9 / 4 + plan.block_cache_bytes + plan.open_table_bytes, plan.memory.storage);
   }
 }
 
@@ -73,7 +72,7 @@ TEST(ResourcePlan, TablesGetTheDescriptorsThatConnectionsLeave) {
   EXPECT_EQ(plan_of_machine(2, 8192, 1024).open_tables, 500U);
   EXPECT_EQ(plan_of_machine(2, 8192, 13'048).connections, 10'000U);
   EXPECT_EQ(plan_of_machine(2, 8192, 13'048).open_tables, 1'500U);
-  EXPECT_EQ(plan_of_machine(2, 8192, UINT64_MAX).open_tables, 19'786U);
+  EXPECT_EQ(plan_of_machine(2, 8192, UINT64_MAX).open_tables, 500'000U);
 }
 
 TEST(MemorySize, IsReadAsPeopleTypeIt) {

@@ -92,6 +92,14 @@ TEST_F(KnownKeysTest, IsBuiltAgainWhenItIsFullOfDeletedKeys) {
   EXPECT_EQ(0, ruled_out(0, kStored));
 }
 
+TEST_F(KnownKeysTest, GivesUpOnFarMoreKeysThanItCanHold) {
+  keys_ = std::make_unique<KnownKeys>(*engine_, 4096);
+  for (int i = 10'000; i < 22'000; ++i) write(i);
+  start_build();
+  await_build();
+  EXPECT_EQ(0, ruled_out(-1000, 0));
+}
+
 TEST_F(KnownKeysTest, RulesOutNothingIfItMeetsDamage) {
   for (const std::string& name : files_.files()) {
     if (name.ends_with(".ldb")) files_.overwrite(name, files_.contents(name).replace(700'000, 7, "garbage"));

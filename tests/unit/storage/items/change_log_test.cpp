@@ -177,9 +177,7 @@ TEST_F(ChangeLogTest, ATrimFollowsASnapshotAndDoesNotOvertakeIt) {
   EXPECT_GT(log_->begin(kLog), 80u);
   for (Index index = 1; index <= 100; ++index)
     EXPECT_EQ(*log_->read(changes_of(writer->state()), index, 1)->at(0), *entry_of(index));
-  sender->engine().advance_snapshot_epoch();
-  const uint64_t epoch = sender->engine().advance_snapshot_epoch();
-  EXPECT_GT(sender->engine().advance_snapshot_epoch(), epoch) << "the reader no longer holds up rewrites";
+  EXPECT_FALSE(sender->engine().open_snapshots().has_any_before(UINT64_MAX)) << "the reader no longer holds up rewrites";
   reader.reset();
   trim();
   EXPECT_EQ(log_->begin(kLog), 101u);
