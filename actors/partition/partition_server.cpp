@@ -416,8 +416,9 @@ struct PartitionServer::ItemsRead {
   // Returns nothing if the item is not in memory.
   std::optional<api::Result<api::Answer>> evaluate() const {
     const bool searches = call->is_search();
-    StoreView view = is_page() && !searches ? StoreView::as_of_now(server.items_, partition, space)
-                                            : StoreView(server.items_, partition, space, server.vectors_);
+    const auto* page = searches ? nullptr : std::get_if<cluster::PagePart>(&call->part);
+    StoreView view = page != nullptr ? StoreView::as_of_now(server.items_, partition, space, page->range)
+                                     : StoreView(server.items_, partition, space, server.vectors_);
     if (!needs_disk && call->operation().kind() == api::OperationKind::kItem) {
       view.stay_in_memory();
     } else {

@@ -153,7 +153,22 @@ api::Result<api::StoredItemPtr> StoreView::get(model::RowKind kind, std::string_
 }
 
 api::Result<void> StoreView::scan(const model::KeyRange& range, bool forward, const Visitor& visit) const {
+  // A get reads only the table files whose filters have the key, whereas a seek reads one at each level.
+  if (range.to.size() == range.from.size() + 1 && range.to.ends_with('\0') && range.to.starts_with(range.from))
+    return visit_one(range.from, visit);
   return scan(model::RowKind::kItem, range, forward, visit);
+}
+
+api::Result<void> StoreView::visit_one(std::string_view key, const Visitor& visit) const {
+  auto value = row(model::RowKind::kItem, key);
+  if (!value.ok()) return api::Failure(std::move(value.error()));
+  if (!*value) return {};
+  if (decodes_ && (*value)->size() >= kEstimatedRowBytesMin)
+    storage::DiskWaiter::count_allocated(kDecodedBytesPerByteMax * (*value)->size());
+  const auto record = model::check_item_record(key, **value);
+  if (!record.ok()) return unreadable(items_, record.error());
+  if (record->item) visit(key, {*record->item, record->header.item_bytes});
+  return {};
 }
 
 api::Result<void> StoreView::scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const {
@@ -239,7 +254,8 @@ api::Result<uint64_t> StoreView::collection_bytes(std::string_view prefix) const
   missed_ = memory_only_;
   if (missed_) return api::internal_error("Not in memory");
   const storage::ReadScope scope(readers_ ? storage::OnCacheMiss::kYield : storage::OnCacheMiss::kBlock, held_bytes_);
-  const storage::Snapshot snapshot = items_.snapshot();
+  const model::KeyRange range{std::string(prefix), model::prefix_end(prefix)};
+  const storage::Snapshot snapshot = items_.snapshot_of_items(space_, range);
   auto value = items_.get(space_, model::RowKind::kCollectionSize, prefix, &snapshot);
   if (!value.ok()) return unreadable(items_, value.error().text());
   uint64_t bytes = 0;
@@ -248,7 +264,6 @@ api::Result<uint64_t> StoreView::collection_bytes(std::string_view prefix) const
     if (!stored) return unreadable(items_, model::RecordError::kChecksum);
     bytes = *stored;
   } else {
-    const model::KeyRange range{std::string(prefix), model::prefix_end(prefix)};
     for (const model::RowKind kind : {model::RowKind::kItem, model::RowKind::kLocalIndex}) {
       auto rows = items_.scan(space_, kind, range, {}, &snapshot);
       for (; rows.valid(); rows.next()) {

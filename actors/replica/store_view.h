@@ -27,10 +27,11 @@ class StoreView final : public api::ItemView {
   StoreView(const storage::ItemStore& items, model::PartitionId partition, model::SpaceId space,
             storage::VectorCaches* vectors = nullptr)
       : items_(items), partition_(partition), space_(space), vectors_(vectors) {}
-  // Everything as of now, whatever is written while it is read: an index's entries go with their items.
-  static StoreView as_of_now(const storage::ItemStore& items, model::PartitionId partition, model::SpaceId space) {
+  // The items in `range` as of now, whatever is written while they are read: an index's entries go with their items.
+  static StoreView as_of_now(const storage::ItemStore& items, model::PartitionId partition, model::SpaceId space,
+                             const model::KeyRange& range) {
     StoreView view(items, partition, space);
-    view.snapshot_ = items.snapshot();
+    view.snapshot_ = items.snapshot_of_items(space, range);
     return view;
   }
 
@@ -74,6 +75,7 @@ class StoreView final : public api::ItemView {
   api::Result<api::StoredItemPtr> get(model::RowKind kind, std::string_view key, bool tombstones,
                                       std::optional<std::span<const std::string>> names = {}) const;
   api::Result<void> scan(model::RowKind kind, const model::KeyRange& range, bool forward, const Visitor& visit) const;
+  api::Result<void> visit_one(std::string_view key, const Visitor& visit) const;
   storage::Result<std::optional<std::string>> fetch(RowName row) const;
   void prefetch_from(RowName row) const;
   api::Result<bool> visit_candidates(const storage::VectorCandidates& candidates, const Visitor& visit, size_t& outdated) const;

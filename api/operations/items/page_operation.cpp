@@ -78,7 +78,7 @@ class PageBuilder {
   Result<void> read(const model::KeyRange& range, bool forward) {
     if (is_empty(range)) return {};
     const auto visit = [this](std::string_view key, const ScannedItem& entry) { return take(key, entry); };
-    auto done = target_.local ? read_local(range, forward) : items_.scan(range, forward, visit);
+    auto done = target_.local ? read_local(range, forward) : items_.scan(narrowed(range), forward, visit);
     if (!done) return done;
     if (failure_) return Failure(std::move(*failure_));
     return {};
@@ -93,6 +93,13 @@ class PageBuilder {
   }
 
  private:
+  // No item's key begins with the whole key of another. So a condition that names a whole key needs only that one row.
+  model::KeyRange narrowed(const model::KeyRange& range) const {
+    const bool is_one_item = !target_.is_index() && !table_.index_of && range.to == model::prefix_end(range.from) &&
+                             model::decode_item_key(table_.key, range.from);
+    return {range.from, is_one_item ? range.from + '\0' : range.to};
+  }
+
   // The entries of all local indexes of a table lie together: those of the others are passed over.
   Result<void> read_local(model::KeyRange range, bool forward) {
     PassedEntries passed(table_, *target_.local, range);
