@@ -244,6 +244,15 @@ groups:
           runbook: docs/runbook.md#statorvectormemorylow
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorvectormemorylow'
 
+      - alert: StatorStorageMemoryLow
+        expr: stator_problems{kind="storage_memory_low"} > 0
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }} has more storage files than it can keep open, so reads are slower"
+          runbook: docs/runbook.md#statorstoragememorylow
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorstoragememorylow'
+
       - alert: StatorCollectionsSplit
         expr: stator_problems{kind="collections_split"} > 0
         for: 10m

@@ -18,6 +18,7 @@
 #include "cluster/metadata/planner/repair_plan.h"
 #include "cluster/metadata/whole_collections.h"
 #include "model/text.h"
+#include "storage/engine/table_cache.h"
 
 namespace stator::actors {
 namespace {
@@ -57,6 +58,25 @@ void add_lack_of_vector_memory(const ClusterView& view, const NodeStorage& stora
     const std::string subject = "vector index " + cache.index + " on " + node_subject(view.self().value);
     if (!has_problem(problems, ProblemKind::kVectorMemoryLow, subject))
       problems.push_back(make_problem(ProblemKind::kVectorMemoryLow, subject, subject + " does not fit into memory"));
+  }
+}
+
+// The open tables serve as a sample of the others. Files that nobody reads need no memory, so the cache must be full too.
+void add_lack_of_storage_memory(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
+  const storage::StripedEngine& engine = storage.store->items().engine();
+  const storage::TableCache& cache = engine.table_cache();
+  const uint64_t open = cache.tables(), bytes = cache.bytes(), bytes_max = cache.bytes_max();
+  uint64_t files = 0;
+  for (const storage::Engine::Level& level : engine.levels()) files += level.files;
+  if (open == 0 || files <= open + open / 10) return;
+  const std::string text = " keeps only " + std::to_string(open) + " of its " + std::to_string(files) + " storage files open";
+  const auto megabytes = [](uint64_t size) { return std::to_string(size >> 20U) + " MB"; };
+  if (open >= cache.tables_max() / 20 * 19) {
+    add_about_node(ProblemKind::kStorageMemoryLow, view.self(), text + ", because of its limit on open files", problems);
+  } else if (bytes >= bytes_max / 20 * 19) {
+    add_about_node(ProblemKind::kStorageMemoryLow, view.self(),
+                   text + ": they need about " + megabytes(bytes / open * files) + " of memory, and have " + megabytes(bytes_max),
+                   problems);
   }
 }
 
@@ -237,6 +257,7 @@ void add_node_problems(const ClusterView& view, const NodeStorage& storage, cons
   add_local_problems(view, storage, problems);
   add_impairments(view, stuck_executors, problems);
   add_lack_of_vector_memory(view, storage, problems);
+  add_lack_of_storage_memory(view, storage, problems);
   const ClusterView::StatePtr state = view.state();
   if (state) add_collection_problems(view, *state, problems);
   if (state && view.alone()) add_missing_leaders(view, *state, problems);
