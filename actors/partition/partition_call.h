@@ -75,6 +75,10 @@ struct PartitionCall {
 
   bool writes() const;
   bool consistent() const;
+  // Whether it is a get, a batch of gets or a page without ConsistentRead.
+  bool is_default_read() const {
+    return operation().kind() != api::OperationKind::kStream && !is_search() && !writes() && !consistent();
+  }
   size_t bytes() const { return held_bytes(body); }
 };
 

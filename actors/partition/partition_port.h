@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/partition/held_range.h"
+#include "actors/partition/read_floor.h"
 #include "actors/upkeep/upkeep_port.h"
 #include "actors/replica/replica_driver.h"
 #include "actors/replica/request_batch.h"
@@ -63,6 +64,12 @@ class PartitionPort {
   void read_here(ReadCall job, RequestBatch* batch = nullptr) {
     if (batch) return batch->read(std::move(job));
     submit_read(readers_, std::move(job));
+  }
+
+  // Whether a default read with this floor may use what the replica holds now. Leading does not suffice, because a leader that
+  // was replaced may not know it yet.
+  bool has_applied(raft::Index floor) const {
+    return floor != ReadFloor::kUnknown && applied.load(std::memory_order_acquire) >= floor;
   }
 
   model::PartitionId partition() const { return partition_; }
@@ -161,18 +168,9 @@ using PartitionPorts = model::SharedMap<model::PartitionId, std::shared_ptr<Port
 
 // One object a partition, over all maps that name it. Written under the node's lock.
 struct PartitionRoute {
-  std::atomic<uint64_t> leader{0};        // the node whose replica serves; 0: not known
-  std::atomic<uint64_t> acknowledged{0};  // the highest index that an answer through this node showed
-  // `acknowledged` covers all that this node has acknowledged. It does not after a start, or after this node has served a call as
-  // the leader, until another leader has responded.
-  std::atomic<bool> covers_own_writes{false};
+  std::atomic<uint64_t> leader{0};       // the node whose replica serves; 0: not known
   std::atomic<int> reads_for_leader{0};  // so many reads skip the followers, because one of them was behind
-
-  void saw(raft::Index applied) {
-    uint64_t known = acknowledged.load(std::memory_order_relaxed);
-    while (known < applied && !acknowledged.compare_exchange_weak(known, applied)) {
-    }
-  }
+  ReadFloor floor;
 };
 using PartitionRoutes = model::SharedMap<model::PartitionId, std::shared_ptr<PartitionRoute>>;
 

@@ -214,7 +214,10 @@ void PartitionServer::serve_items(const Routes& routes, PartitionPort& port, con
                                   net::Done&& done, RequestBatch* batch) {
   if (call->table && call->table->strong() && !call->writes() && must_see_other_regions(*call)) [[unlikely]]
     return read_strong(routes, call, std::move(done));
-  if (!call->writes()) return port.read(call->consistent(), read_job(port, call, std::move(done)), batch);
+  if (!call->writes()) {
+    const bool needs_confirmation = call->is_default_read() ? !port.has_applied(call->applied_min) : call->consistent();
+    return port.read(needs_confirmation, read_job(port, call, std::move(done)), batch);
+  }
   if (auto refused = refusal_of_write(port)) return done(std::move(*refused));
   done = port.upkeep->after_indexes(std::move(done));
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, port, call, std::move(done), batch);

@@ -23,7 +23,15 @@ void note_asked_node(CallAttempt& attempt, model::NodeId node) {
 // A voucher covers what was written before the call left this node. That suffices for clients' reads of items, whereas streams
 // and internal readers also draw conclusions from the time at the leader.
 bool may_be_vouched_for(const PartitionCall& call) {
-  return !call.properties().internal && !call.operation().of_streams() && !call.writes() && call.consistent();
+  return !call.properties().internal && !call.operation().of_streams() && !call.writes();
+}
+
+// Every response of a replica passes here before it goes to the client. `applied` is the replica's index at that time.
+void update_floor(ReadFloor& floor, const CallAttempt& attempt, const api::Result<api::Answer>& result, raft::Index applied) {
+  floor.raise(applied);
+  const PartitionCall& call = *attempt.call;
+  // Only a leader that has confirmed its leadership serves a default read that has no floor.
+  if (result.ok() && call.applied_min == ReadFloor::kUnknown && call.is_default_read()) floor.confirm(attempt.floor_epoch);
 }
 
 }  // namespace
@@ -118,19 +126,17 @@ bool PartitionCaller::follow_split(const Routes& routes, CallAttempt& attempt) {
   return true;
 }
 
-// Only leaders keep vectors in memory, and the token buckets of throttled tables.
+// Only leaders keep the token buckets of throttled tables.
 bool PartitionCaller::suits_followers(const PartitionCall& call) const {
-  return call.operation().kind() != api::OperationKind::kStream && !call.is_search() && !call.writes() && !call.consistent() &&
-         !server_.is_limited(call);
+  return call.is_default_read() && !server_.is_limited(call);
 }
 
 void PartitionCaller::serve_for_peer(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done,
                                      RequestBatch* batch) {
-  if (call->applied_min == 0) return server_.serve(routes, call, std::move(done), batch);
-  PartitionPort* port = routes.port(call->partition);
+  PartitionPort* port = call->applied_min == ReadFloor::kUnknown ? nullptr : routes.port(call->partition);
+  if (!port || port->serving.load(std::memory_order_acquire)) return server_.serve(routes, call, std::move(done), batch);
   const PartitionRoute* route = routes.route(call->partition);
-  // A deposed leader may not know yet that it is behind, so the index counts for one that serves too.
-  if (!port || !route || port->applied < call->applied_min || !suits_followers(*call) || !may_read_here(*port, *route, 0))
+  if (!route || !suits_followers(*call) || !may_read_here(*port, *route, call->applied_min))
     return done(api::not_leading("This replica cannot serve the read now"));
   server_.read_here(*port, call, std::move(done), batch);
 }
@@ -138,7 +144,7 @@ void PartitionCaller::serve_for_peer(const Routes& routes, const std::shared_ptr
 // For a node without a replica. Returns no node if the leader should serve the read.
 model::NodeId PartitionCaller::choose_follower(const Routes& routes, PartitionRoute& route, const CallAttempt& attempt) {
   const model::NodeId leader(route.leader.load(std::memory_order_acquire));
-  if (!leader || !route.covers_own_writes) return {};
+  if (!leader) return {};
   if (route.reads_for_leader > 0 && route.reads_for_leader-- > 0) return {};
   const model::NodeId reader = choose_reader(routes, attempt.call->partition, leader, {}, attempt.began);
   return reader == leader ? model::NodeId{} : reader;
@@ -164,11 +170,11 @@ model::NodeId PartitionCaller::choose_reader(const Routes& routes, model::Partit
 }
 
 // Default reads look fresh (docs/internals/protocols.md, protocol 12).
-bool PartitionCaller::may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index applied_min) const {
+bool PartitionCaller::may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index floor) const {
+  if (!port.has_applied(floor)) return false;
   if (port.serving.load(std::memory_order_acquire)) return true;
   if (!port.voter.load(std::memory_order_acquire) || !peers_->keeps_up()) return false;
   uint64_t applied = port.applied.load(std::memory_order_acquire);
-  if (applied == 0 || applied < applied_min) return false;
   if (applied + kReadLagMax < port.committed.load(std::memory_order_acquire)) return false;
   model::NodeId leader(route.leader.load(std::memory_order_acquire));
   if (!leader || !peers_->connected(leader)) return false;
@@ -210,17 +216,18 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
     ++attempt->failures;
     return mailbox_->push(attempt);
   }
-  if (attempt->failures == 0 && suits_followers(*call)) {
+  attempt->floor_epoch = route->floor.epoch();
+  // A retry does without the floor, because a leader of an earlier release may have refused the read for having one.
+  call->applied_min = attempt->failures == 0 && call->is_default_read() ? route->floor.get() : ReadFloor::kUnknown;
+  if (call->applied_min != ReadFloor::kUnknown && suits_followers(*call)) {
     PartitionPort* port = routes->port(call->partition);
-    if (port && may_read_here(*port, *route, route->acknowledged.load(std::memory_order_acquire))) {
+    if (port && may_read_here(*port, *route, call->applied_min)) {
       auto done = [this, attempt](api::Result<api::Answer> result) { follower_responded(attempt, std::move(result)); };
       note_asked_node(*attempt, peers_->self());
       return server_.read_here(*port, call, std::move(done), batch);
     }
-    if (const model::NodeId follower = port && port->voter ? model::NodeId{} : choose_follower(*routes, *route, *attempt)) {
-      call->applied_min = std::max<raft::Index>(route->acknowledged, 1);
-      return forward(routes, follower, attempt, batch);
-    }
+    if (const model::NodeId follower = port && port->voter ? model::NodeId{} : choose_follower(*routes, *route, *attempt))
+      return forward(routes, follower, Role::kFollower, attempt, batch);
   }
   ask_leader(routes, *route, attempt, batch);
 }
@@ -231,10 +238,8 @@ void PartitionCaller::follower_responded(const CallAttemptPtr& attempt, api::Res
   if (result.ok() || result.error().code != api::ErrorCode::kNotLeading) return attempt->done(std::move(result));
   RoutesPtr routes = this->routes();
   PartitionRoute* route = routes ? routes->route(attempt->call->partition) : nullptr;
-  const bool was_remote = attempt->call->applied_min != 0;
-  if (was_remote) attempt->call->applied_min = 0;
   if (!route) return answered(attempt, std::move(result));
-  if (was_remote) route->reads_for_leader = kReadsForLeaderAfterRefusal;
+  if (attempt->asked != peers_->self()) route->reads_for_leader = kReadsForLeaderAfterRefusal;
   ask_leader(routes, *route, attempt, nullptr);
 }
 
@@ -250,15 +255,20 @@ void PartitionCaller::ask_leader(const RoutesPtr& routes, PartitionRoute& route,
   if (attempt->doubtful) call->repeated = true;
   if (leader == peers_->self()) {
     note_asked_node(*attempt, leader);
-    if (route.covers_own_writes) route.covers_own_writes = false;
-    auto done = [this, attempt](api::Result<api::Answer> result) { answered(attempt, std::move(result)); };
+    // These routes keep the port, even if the replica moves away before it responds.
+    auto done = [this, attempt, routes, &route](api::Result<api::Answer> result) {
+      if (const PartitionPort* port = routes->port(attempt->call->partition))
+        update_floor(route.floor, *attempt, result, port->applied.load(std::memory_order_acquire));
+      answered(attempt, std::move(result));
+    };
     if (call->partition == model::PartitionId{}) return peers_->change_tables(*call, std::move(done));
     return server_.serve(*routes, call, std::move(done), batch);
   }
-  forward(routes, leader, attempt, batch);
+  forward(routes, leader, Role::kLeader, attempt, batch);
 }
 
-void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, const CallAttemptPtr& attempt, RequestBatch* batch) {
+void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, Role role, const CallAttemptPtr& attempt,
+                              RequestBatch* batch) {
   const std::shared_ptr<PartitionCall>& call = attempt->call;
   call->remember = true;  // it is asked again where no answer comes
   note_asked_node(*attempt, to);
@@ -268,27 +278,25 @@ void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, const C
   // A voter might lead, and acknowledge newer writes, before the response arrives.
   const PartitionPort* port = routes->port(call->partition);
   if (port && may_be_vouched_for(*call)) call->voucher = {port->replica(), port->term};
-  const bool confirms = !known->covers_own_writes && (port == nullptr || !port->voter) && suits_followers(*call);
   if (!suits_followers(*call) || call->properties().work == model::WorkClass::kBackground) {
-    return peers_->forward(to, *call, [this, attempt, known, confirms](cluster::ForwardAnswer answer) {
-      forward_responded(attempt, *known, confirms, std::move(answer));
+    return peers_->forward(to, *call, [this, attempt, known, role](cluster::ForwardAnswer answer) {
+      forward_responded(attempt, *known, role, std::move(answer));
     });
   }
   const auto race = std::make_shared<ReadRace>(attempt);
   const auto size = call->operation().kind() == api::OperationKind::kItem ? ReadHedges::Size::kItem : ReadHedges::Size::kPage;
   const auto ticket = hedges_.watch(size, std::chrono::steady_clock::now(), [this, race, to] { hedge(race, to); });
-  peers_->forward(to, *call, [this, race, ticket, known, confirms](cluster::ForwardAnswer answer) {
+  peers_->forward(to, *call, [this, race, ticket, known, role](cluster::ForwardAnswer answer) {
     hedges_.forget(ticket);
-    if (const CallAttemptPtr won = race->take()) forward_responded(won, *known, confirms, std::move(answer));
+    if (const CallAttemptPtr won = race->take()) forward_responded(won, *known, role, std::move(answer));
   });
 }
 
-void PartitionCaller::forward_responded(const CallAttemptPtr& attempt, PartitionRoute& route, bool confirms,
+void PartitionCaller::forward_responded(const CallAttemptPtr& attempt, PartitionRoute& route, Role role,
                                         cluster::ForwardAnswer answer) {
-  route.saw(answer.applied);
+  update_floor(route.floor, *attempt, answer.result, answer.applied);
   if (const auto& trace = attempt->call->trace) trace->returned(answer.times, std::chrono::steady_clock::now());
-  if (attempt->call->applied_min != 0) return follower_responded(attempt, std::move(answer.result));
-  if (confirms && answer.result.ok() && answer.applied != 0) route.covers_own_writes = true;
+  if (role == Role::kFollower) return follower_responded(attempt, std::move(answer.result));
   attempt->doubtful |= answer.lost;
   answered(attempt, std::move(answer.result));
 }
@@ -308,20 +316,20 @@ void PartitionCaller::hedge(const std::shared_ptr<ReadRace>& race, model::NodeId
   const auto known = routes->routes.at(call->partition);
   const model::NodeId leader(known->leader.load(std::memory_order_acquire));
   const PartitionPort* port = routes->port(call->partition);
-  const bool followers_may_serve = known->covers_own_writes && (port == nullptr || !port->voter);
+  const bool followers_may_serve = call->applied_min != ReadFloor::kUnknown && (port == nullptr || !port->voter);
   // The leader comes first, because it is never behind.
   model::NodeId second = leader;
   if (followers_may_serve && (!leader || leader == first || hedges_.is_slow(leader, now))) {
     if (const model::NodeId other = choose_reader(*routes, call->partition, leader, first, now)) second = other;
   }
   if (!second || second == first || second == peers_->self()) return;
-  call->applied_min = second == leader ? 0 : std::max<raft::Index>(known->acknowledged, 1);
-  peers_->forward(second, *call, [this, race, known, first, second](cluster::ForwardAnswer answer) {
+  const Role role = second == leader ? Role::kLeader : Role::kFollower;
+  peers_->forward(second, *call, [this, race, known, first, second, role](cluster::ForwardAnswer answer) {
     const CallAttemptPtr won = answer.result.ok() ? race->take() : nullptr;
     if (!won) return;
     hedges_.mark_slow(first, std::chrono::steady_clock::now());
     won->asked = second;
-    forward_responded(won, *known, false, std::move(answer));
+    forward_responded(won, *known, role, std::move(answer));
   });
 }
 

@@ -82,18 +82,19 @@ class PartitionCaller {
 
  private:
   class ReadRace;
+  enum class Role : uint8_t { kLeader, kFollower };
 
   void ask(const CallAttemptPtr& attempt, RequestBatch* batch);
   void ask_alone(const Routes& routes, const CallAttemptPtr& attempt, RequestBatch* batch);
   void ask_leader(const RoutesPtr& routes, PartitionRoute& route, const CallAttemptPtr& attempt, RequestBatch* batch);
   static bool follow_split(const Routes& routes, CallAttempt& attempt);
-  void forward(const RoutesPtr& routes, model::NodeId to, const CallAttemptPtr& attempt, RequestBatch* batch);
+  void forward(const RoutesPtr& routes, model::NodeId to, Role role, const CallAttemptPtr& attempt, RequestBatch* batch);
   bool suits_followers(const PartitionCall& call) const;
-  bool may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index applied_min) const;
+  bool may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index floor) const;
   model::NodeId choose_follower(const Routes& routes, PartitionRoute& route, const CallAttempt& attempt);
   model::NodeId choose_reader(const Routes& routes, model::PartitionId id, model::NodeId leader, model::NodeId except,
                               ReadHedges::Time now);
-  void forward_responded(const CallAttemptPtr& attempt, PartitionRoute& route, bool confirms, cluster::ForwardAnswer answer);
+  void forward_responded(const CallAttemptPtr& attempt, PartitionRoute& route, Role role, cluster::ForwardAnswer answer);
   void hedge(const std::shared_ptr<ReadRace>& race, model::NodeId first);
   void follower_responded(const CallAttemptPtr& attempt, api::Result<api::Answer> result);
   void answered(const CallAttemptPtr& attempt, api::Result<api::Answer> result);

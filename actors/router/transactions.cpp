@@ -68,6 +68,13 @@ std::shared_ptr<PartitionCall> new_step_call(std::shared_ptr<const api::Transact
   return call;
 }
 
+void forget_read_floors(const RoutesPtr& routes, const std::vector<LockName>& items) {
+  for (const LockName& item : items) {
+    const cluster::TableRoute* table = table_of_item(routes, item);
+    if (PartitionRoute* route = table ? routes->route(table->at(item.key).id) : nullptr) route->floor.forget();
+  }
+}
+
 }  // namespace
 
 // The client's actions as the tables have them.
@@ -305,7 +312,12 @@ void Transactions::on_reply(const RunPtr& run, const TransactionSend& sent, api:
     }
   }
   send(run, std::move(sends), nullptr);
-  if (end) this->end(run, *end);
+  if (!end) return;
+  // If another coordinator has committed the other partitions, no response has told this node where their logs have the writes.
+  const bool succeeded = *end == TransactionEnd::kDone || *end == TransactionEnd::kRepeated;
+  if (succeeded && run->writes() && run->groups.size() > 1 && sent.phase != TransactionPhase::kCommit)
+    forget_read_floors(caller_.routes(), run->located->items);
+  this->end(run, *end);
 }
 
 void Transactions::end(const RunPtr& run, TransactionEnd end) {

@@ -24,7 +24,8 @@ struct CallAttempt {
   bool doubtful = false;                          // a node that was asked did not answer, and may have carried it out, or may yet
   std::chrono::steady_clock::time_point again{};  // parked: not before this, unless the leader changes
   std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
-  model::NodeId asked{};  // last
+  model::NodeId asked{};     // last
+  uint64_t floor_epoch = 0;  // ReadFloor::epoch() before the call was last sent
 
   // Tells the request's trace where the call is.
   void trace_place(std::chrono::steady_clock::time_point now) const {

@@ -59,6 +59,8 @@ TEST(NodeDamage, ClientsSeeNoneOfItAndTheReplicaIsReplaced) {
   ASSERT_NO_FATAL_FAILURE(cluster.start(1));
   ASSERT_TRUE(cluster.all_ready());
 
+  // The leader serves a node's first default read, and the damaged replica the next ones.
+  ASSERT_TRUE(call(cluster[1], "Scan", R"({"TableName":"rows","Select":"COUNT"})").ok);
   // A page that ends behind the damaged block knows nothing of it by its last row.
   for (const char* consistent : {"false", "true"}) {
     const NodeAnswer answer = call(cluster[1], "Scan", R"({"TableName":"rows","Limit":)" + std::to_string(kItems - 1) +

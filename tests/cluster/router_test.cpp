@@ -109,11 +109,11 @@ TEST_F(RouterTest, ANodeWithoutAReplicaReadsInItsZoneWhatItHasAcknowledged) {
   get();
   get("true");
   get();
-  const decltype(asked_nodes_) expected{{2, 0}, {3, 10}, {2, 0}, {3, 11}, {2, 0}, {3, 11}, {2, 0}};
+  const decltype(asked_nodes_) expected{{2, 0}, {3, 10}, {2, 0}, {3, 11}, {2, 0}, {3, 11}, {2, 11}};
   EXPECT_EQ(std::exchange(asked_nodes_, {}), expected);
   impaired_ = model::NodeId(3);
   for (int i = 0; i < 10; ++i) get();
-  EXPECT_EQ(std::set(asked_nodes_.begin(), asked_nodes_.end()), (std::set<std::pair<uint64_t, raft::Index>>{{2, 0}, {4, 11}}));
+  EXPECT_EQ(std::set(asked_nodes_.begin(), asked_nodes_.end()), (std::set<std::pair<uint64_t, raft::Index>>{{2, 11}, {4, 11}}));
   // A late read also goes to a second replica, which must be as fresh. The loser's response is ignored.
   asked_nodes_.clear();
   stalled_ = std::exchange(impaired_, {});
@@ -122,7 +122,7 @@ TEST_F(RouterTest, ANodeWithoutAReplicaReadsInItsZoneWhatItHasAcknowledged) {
   routes.route(partition.id)->reads_for_leader = 1;
   get();
   for (Forwarded& late : std::exchange(held_, {})) late(cluster::ForwardAnswer{api::not_leading("It broke"), 0, true});
-  EXPECT_EQ(asked_nodes_, (decltype(asked_nodes_){{3, 11}, {2, 0}, {2, 0}, {4, 11}}));
+  EXPECT_EQ(asked_nodes_, (decltype(asked_nodes_){{3, 11}, {2, 11}, {2, 11}, {4, 11}}));
 }
 
 // --- what this node has not heard yet ---

@@ -59,6 +59,11 @@ class AdmissionRun final : public Run {
       require(client.call("CreateTable", definition).ok(), "the table cannot be created");
     }
     sleep(10 * kSecond);  // until the leaderships are balanced
+    // A node's first default read goes to the leader, but the scenarios load each node's own readers.
+    for (const auto& host : cluster_.hosts()) {
+      for (const std::string table : {"Heavy", "Small"})
+        require_within(*host, {"Scan", R"({"TableName":")" + table + R"("})"}, kSecond);
+    }
   }
 
   void pass_scans() {

@@ -39,6 +39,8 @@ std::unique_ptr<Workload> transfers();
 std::unique_ptr<Workload> indexed();
 // A table whose stream is read while everything happens: it misses nothing, and gives nothing twice.
 std::unique_ptr<Workload> followed();
+// Puts, batches and transactions, and default reads of all kinds: a node's reads see the writes that it has acknowledged.
+std::unique_ptr<Workload> own_writes(Cluster& cluster);
 
 // Large items, for what only happens with them: logs that are cut, and snapshots.
 std::unique_ptr<Workload> bulk();

@@ -61,8 +61,14 @@ class ForwardingRun final : public RelayRun {
     require_count(*entry_, "a", 2, "after a lost response");
   }
 
+  void read_from_a_deposed_leader() { depose_and_read(true); }
+
+  // Until its first default read has returned, a node cannot tell which writes it acknowledged before it started.
+  void read_first_from_a_deposed_leader() { depose_and_read(false); }
+
+ private:
   // The leader is paused while the followers replace it, for too short a time to lose its connections.
-  void read_from_a_deposed_leader() {
+  void depose_and_read(bool consistent) {
     const Nanos resumes = leader_->machine.stands_until = now() + 1'200 * kMillisecond;
     for (const Host* const follower : followers_) {
       for (const Host* const other : {leader_, entry_, relay_}) cut_both_ways(*follower, *other);
@@ -78,10 +84,9 @@ class ForwardingRun final : public RelayRun {
       sleep(resumes + 100 * kMillisecond - now());
       Network::get().heal();
     });
-    require_count(*entry_, "a", 2, "after a write to the new leader");
+    require_count(*entry_, "a", 2, "after a write to the new leader", consistent);
   }
 
- private:
   Host* leader_ = nullptr;
   Host* entry_ = nullptr;
   Host* relay_ = nullptr;
@@ -100,6 +105,10 @@ TEST(ForwardingSimulation, AWriteAppliesOnceIfTheRelayLosesItsResponse) { run_fo
 
 TEST(ForwardingSimulation, ADeposedLeaderServesNoConsistentRead) {
   run_forwarding(false, &ForwardingRun::read_from_a_deposed_leader);
+}
+
+TEST(ForwardingSimulation, ADeposedLeaderServesNoFirstDefaultRead) {
+  run_forwarding(false, &ForwardingRun::read_first_from_a_deposed_leader);
 }
 
 TEST(ForwardingSimulation, ADeposedLeaderServesNoRelayedConsistentRead) {

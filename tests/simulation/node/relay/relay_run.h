@@ -62,8 +62,9 @@ class RelayRun : public Run {
     return new_request("UpdateItem", R"({"TableName":"Relayed","Key":{"k":{"S":")" + key +
                                          R"("}},"UpdateExpression":"ADD n :n","ExpressionAttributeValues":{":n":{"N":"1"}}})");
   }
-  static Request read_of(const std::string& key) {
-    return new_request("GetItem", R"({"TableName":"Relayed","ConsistentRead":true,"Key":{"k":{"S":")" + key + R"("}}})");
+  static Request read_of(const std::string& key, bool consistent = true) {
+    const std::string option = consistent ? R"("ConsistentRead":true,)" : "";
+    return new_request("GetItem", R"({"TableName":"Relayed",)" + option + R"("Key":{"k":{"S":")" + key + R"("}}})");
   }
 
   // One attempt, which has to succeed in time.
@@ -75,8 +76,9 @@ class RelayRun : public Run {
     return std::move(**attempt.result);
   }
 
-  static void require_count(Host& entry, const std::string& key, uint64_t expected, const std::string& when) {
-    const api::Answer response = serve(entry, read_of(key));
+  static void require_count(Host& entry, const std::string& key, uint64_t expected, const std::string& when,
+                            bool consistent = true) {
+    const api::Answer response = serve(entry, read_of(key, consistent));
     const auto& item = std::get<api::ItemAnswer>(response).item;
     const std::string found = item ? text_of(*item, "n") : "missing";
     require(found == std::to_string(expected), when + ", the counter is " + found + " and not " + std::to_string(expected));
