@@ -9,13 +9,16 @@
 #include <algorithm>
 #include <csignal>
 #include <deque>
+#include <set>
 
 #include "cli/copy/copy_display.h"
 #include "cli/copy/copy_guard.h"
 #include "cli/copy/copy_hazards.h"
 #include "cli/copy/stream_follower.h"
 #include "cli/copy/table_comparison.h"
+#include "model/digest.h"
 #include "model/text.h"
+#include "os/random.h"
 #include "os/retry.h"
 #include "os/wall_clock.h"
 #include "server/output/terminal.h"
@@ -66,6 +69,7 @@ class CopyRun {
   // If `brief`, it returns once the streams have no backlog.
   bool follow(bool brief);
   bool verify();
+  void pause_other_tables();
   CopyResult<> save_start(const CopiedTable& table);
   CopyResult<> scan(const CopiedTable& table);
   CopyResult<> scan_turn(const CopiedTable& table, std::atomic<uint64_t>& copied);
@@ -119,13 +123,31 @@ bool CopyRun::plan() {
     guard_.record_marks(table.name, *plan);
     plans[table.name] = std::move(*plan);
   }
-  for (const auto& plan : plans) state_.update(plan.first, [&](CopyProgress& progress) { progress = plan.second; });
-  for (const std::string& name : state_.tables()) {
-    state_.update(name, [&](CopyProgress& progress) { progress.paused = !plans.contains(name); });
-    if (!plans.contains(name))
-      print_error(name + ": not named, so it is no longer copied; " + state_.path() + " keeps its position");
+  pause_other_tables();
+  const std::string run = model::hex_of(os::random_bytes(8));
+  for (auto& plan : plans) {
+    plan.second.run = run;
+    plan.second.paused = plan.second.switched = false;
+    state_.update(plan.first, [&](CopyProgress& progress) { progress = plan.second; });
   }
   return checked("", state_.save()).ok();
+}
+
+// A table is switched over by starting its copy again without its name. A copy of unrelated tables says nothing about it.
+void CopyRun::pause_other_tables() {
+  std::set<std::string> continued_runs;
+  for (const std::string& name : command_.tables) {
+    if (command_.follow) continued_runs.insert(state_.get(name).run);
+  }
+  for (const std::string& name : state_.tables()) {
+    if (std::ranges::count(command_.tables, name) != 0) continue;
+    state_.update(name, [&](CopyProgress& progress) {
+      progress.paused = true;
+      progress.switched = progress.switched || continued_runs.contains(progress.run);
+    });
+    print_error(name + ": not named, so it is no longer copied; " + state_.path() +
+                (state_.get(name).is_switched_over() ? " records it as switched over" : " keeps its position"));
+  }
 }
 
 bool CopyRun::copy() {

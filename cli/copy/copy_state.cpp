@@ -14,6 +14,7 @@
 #include <ranges>
 
 #include "api/json_fields.h"
+#include "model/text.h"
 #include "os/durable_file.h"
 
 namespace stator::cli {
@@ -30,6 +31,7 @@ std::string encode_copy_state(const CopyProgressByTable& tables) {
     out.begin_object().key("name").string(name).key("source").string(table.source).key("target").string(table.target);
     out.key("target_address").string(table.target_address).key("paused").boolean(table.paused);
     out.key("mark").string(table.mark).key("previous_mark").string(table.previous_mark);
+    out.key("run").string(table.run).key("switched").boolean(table.switched);
     out.key("creates").boolean(table.creates).key("limit").integer(table.limit).key("items").integer(table.items);
     out.key("stream").string(table.stream).key("listed_at").integer(table.lineage.listed_at);
     out.key("current_at_ms").integer(table.current_at_ms).key("changes").integer(table.changes).key("segments").begin_array();
@@ -45,6 +47,29 @@ std::string encode_copy_state(const CopyProgressByTable& tables) {
   }
   out.end_array().end_object();
   return text + "\n";
+}
+
+// Whether the copy of `other` created its target only after `table` had last been followed.
+bool began_after_copy_of(const CopyProgress& other, const CopyProgress& table) {
+  const double created_at = model::to_number<double>(other.target.substr(other.target.rfind('@') + 1)).value_or(0);
+  return other.creates && created_at * 1000 > static_cast<double>(std::max(table.lineage.listed_at * 1000, table.current_at_ms));
+}
+
+// Earlier releases record only that a command left a table out. That counts as a switch if another table has been followed
+// since, unless the file shows that the two were never followed together.
+void infer_copy_switches(CopyProgressByTable& tables) {
+  for (auto& entry : tables) {
+    CopyProgress& table = entry.second;
+    if (!table.run.empty()) continue;
+    const auto went_on = [&](const auto& named) {
+      const CopyProgress& other = named.second;
+      const bool is_later = !other.paused || (other.mark != table.mark && other.current_at_ms > table.current_at_ms);
+      return !other.stream.empty() && is_later && !began_after_copy_of(other, table);
+    };
+    table.switched = table.paused && std::ranges::any_of(tables, went_on);
+    table.run = "latest";
+    if (table.paused) table.run = table.mark.empty() ? "of " + entry.first : table.mark;
+  }
 }
 
 std::optional<CopyProgressByTable> decode_copy_state(const std::string& json) {
@@ -68,9 +93,11 @@ std::optional<CopyProgressByTable> decode_copy_state(const std::string& json) {
     table.target = text(saved, "target");
     table.target_address = text(saved, "target_address");
     table.creates = flag(saved, "creates");
-    table.paused = api::json::truth_field(saved, "paused").value_or(false);  // earlier releases omit these three
+    table.paused = api::json::truth_field(saved, "paused").value_or(false);  // earlier releases omit these five
     table.mark = api::json::text_field(saved, "mark").value_or("");
     table.previous_mark = api::json::text_field(saved, "previous_mark").value_or("");
+    table.run = api::json::text_field(saved, "run").value_or("");
+    table.switched = api::json::truth_field(saved, "switched").value_or(false);
     table.limit = number(saved, "limit");
     table.items = number(saved, "items");
     table.stream = text(saved, "stream");
@@ -85,6 +112,7 @@ std::optional<CopyProgressByTable> decode_copy_state(const std::string& json) {
     }
   }
   if (!complete) return std::nullopt;
+  infer_copy_switches(tables);
   return tables;
 }
 

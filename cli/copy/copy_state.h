@@ -40,8 +40,12 @@ struct CopyProgress {
   uint64_t changes = 0;        // records applied
   std::string mark;            // that the last run set on the target, or was about to
   std::string previous_mark;   // that it found there
+  std::string run;             // equal for tables that were last named by the same command
+  bool switched = false;       // the tables that were followed together with it have gone on without it
 
   bool is_scanned() const { return !segments.empty() && std::ranges::all_of(segments, &SegmentProgress::finished); }
+  // An application cannot have moved to a target that was incomplete.
+  bool is_switched_over() const { return switched && !stream.empty() && is_scanned(); }
 };
 
 // Returns what another process has last saved about `table`, or nothing if no process is using the file for it.

@@ -1,5 +1,6 @@
 """Every mode of `stator copy` that writes stops at the same mistakes, and --repair keeps what it replaces."""
 
+import contextlib
 import json
 
 import pytest
@@ -31,16 +32,43 @@ def marks(copy):
     return copy.new.list_tags_of_resource(ResourceArn=target_arn(copy))["Tags"]
 
 
+@contextlib.contextmanager
+def naming(copy, table):
+    own, copy.table = copy.table, table
+    yield
+    copy.table = own
+
+
+def follow_only(copy, first, *others):
+    with naming(copy, first):
+        copy.start(*others, "--follow")
+        copy.wait_for(lambda: copy.output().count(" copied\n") > len(others))
+        copy.kill()
+
+
+def copy_once(copy):
+    with naming(copy, tables.create(copy.old)):
+        copy.run()
+
+
+def as_earlier_release(copy, *absent):
+    state = json.loads(copy.state_file.read_text())
+    for table in state["tables"]:
+        for field in ("run", "switched", *absent):
+            del table[field]
+    copy.state_file.write_text(json.dumps(state))
+
+
 def swap_sides(copy):
     copy.source, copy.target, copy.old, copy.new = copy.target, copy.source, copy.new, copy.old
     return "seem to be swapped"
 
 
 def switch_over(copy):
-    switched, copy.table = copy.table, tables.create(copy.old, StreamSpecification=STREAM)
-    copy.follow()
-    copy.kill()
-    copy.table = switched
+    other = tables.create(copy.old, StreamSpecification=STREAM)
+    follow_only(copy, copy.table, other)
+    follow_only(copy, other)
+    assert f"{copy.table}: not named, so it is no longer copied; stator-copy.json records it as switched over" in copy.output()
     return "after a switch"
 
 
@@ -94,6 +122,35 @@ def test_a_copy_needs_force_only_once(copy, mistake):
     copy.kill()
     copy.follow()
     copy.wait_for(copy.is_equal)
+
+
+@pytest.mark.parametrize("absent", [None, [], ["mark", "previous_mark"]], ids=["this release", "with marks", "without marks"])
+def test_only_a_switch_keeps_a_copy_from_resuming(copy, absent):
+    def resume(*others):
+        if absent is not None:
+            as_earlier_release(copy, *absent)
+        follow_only(copy, copy.table, *others)
+        assert f"{copy.table}: resuming" in copy.output()
+
+    other = tables.create(copy.old, StreamSpecification=STREAM)
+    follow_only(copy, copy.table)
+    copy_once(copy)
+    resume()
+    for _ in range(2):  # the second one resumes a table of the same file
+        follow_only(copy, other)
+    resume(other)
+    copy_once(copy)
+    resume(other)
+
+    if absent is not None:
+        as_earlier_release(copy, *absent)
+    follow_only(copy, other)
+    copy_once(copy)
+    follow_only(copy, other)
+    assert "after a switch" in copy.run("--follow", code=1)
+    if absent is not None:
+        as_earlier_release(copy, *absent)
+        assert "after a switch" in copy.run("--repair", code=1)
 
 
 def lose_machine(copy):
