@@ -24,7 +24,8 @@ class MusicTest {
   @BeforeAll
   static void start() throws Exception {
     server = new ProcessBuilder("stator", "serve", "--in-memory", "--dev", "--port=0", "--admin-port=0",
-        "--output=json", "--exit-with-parent", "--init=examples/music").redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        "--output=json", "--exit-with-parent", "--log-level=warn", "--audit=off", "--init=examples/music")
+        .redirectError(ProcessBuilder.Redirect.INHERIT).start();
     String line = server.inputReader().readLine();
     assertNotNull(line, "Stator did not start");
     var addresses = JsonNode.parser().parse(line).asObject();

@@ -30,5 +30,6 @@ def test_the_example_of_the_manual(tmp_path):
 def test_the_example_for_test_suites(tmp_path):
     program, folder = tmp_path / "music.test", ROOT / "examples/testing"
     subprocess.run([ROOT / "tests/tools/go", "test", "-c", "-o", program, folder / "music_test.go"], cwd=TESTS, check=True)
-    output = subprocess.check_output([program, "-test.v", "-test.count=2"], cwd=folder, env={"PATH": str(BINARY.parent)}, text=True)
-    assert output.count("--- PASS") == 2
+    command = [program, "-test.v", "-test.count=2"]
+    output = subprocess.check_output(command, cwd=folder, env={"PATH": str(BINARY.parent)}, stderr=subprocess.STDOUT, text=True)
+    assert output.count("--- PASS") == 2 and "admin:/reset" not in output

@@ -40,3 +40,4 @@ def test_the_example_for_test_suites(tmp_path):
     environment = os.environ | {"PATH": f"{BINARY.parent}:{os.environ['PATH']}", "AWS_EC2_METADATA_DISABLED": "true"}
     done = subprocess.run(["mvn", "--batch-mode", "test"], cwd=tmp_path, env=environment, capture_output=True, text=True)
     assert "Tests run: 2, Failures: 0, Errors: 0" in done.stdout, done.stdout[-5000:]
+    assert "admin:/reset" not in done.stdout + done.stderr

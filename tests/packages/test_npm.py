@@ -169,7 +169,8 @@ def test_the_examples_of_the_manual(project):
 
 def test_the_example_for_node_test(project):
     shutil.copy(ROOT / "examples/testing/music.test.mjs", project.folder)
-    assert "# pass 2\n" in project.run("node", "--test-reporter=tap", "music.test.mjs")
+    output = project.run("node", "--test-reporter=tap", "music.test.mjs")
+    assert "# pass 2\n" in output and "admin:/reset" not in output
 
 
 @pytest.mark.parametrize("runner", RUNNERS)
