@@ -1,9 +1,6 @@
 // A file is read several times: for its encoding, for what its columns hold, for what is wrong in it, and to be written.
 #include "cli/data/import.h"
 
-#include <sys/ioctl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <clocale>
@@ -15,6 +12,7 @@
 #include "api/json.h"
 #include "archive/import_file.h"
 #include "cli/client/sql_output.h"
+#include "cli/client/terminal_width.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/export_command.h"
 #include "cli/data/import_writer.h"
@@ -339,9 +337,7 @@ int Import::show_dry_run(bool go_on) const {
   }
   std::vector<std::string> keys;
   for (const imports::KeyColumn& key : options_.keys) keys.push_back(key.name);
-  winsize size{};
-  const size_t width = isatty(STDOUT_FILENO) != 0 && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
-  std::printf("\n%s\n", draw_items(shown_, keys, width).c_str());
+  std::printf("\n%s\n", draw_items(shown_, keys, terminal_width()).c_str());
   std::printf("%s would be written to '%s'\n", imports::counted(go_on ? items_ : 0, "item", "items").c_str(),
               printable(command_.table).c_str());
   if (go_on && deletions_ != 0) std::printf("%s would be deleted\n", imports::counted(deletions_, "item", "items").c_str());

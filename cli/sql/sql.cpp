@@ -1,7 +1,6 @@
 // Where statements come from, and to whom they go.
 #include "cli/sql/sql.h"
 
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <clocale>
@@ -9,6 +8,7 @@
 #include <fstream>
 #include <iostream>
 
+#include "cli/client/terminal_width.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/sql/sql_prompt.h"
 #include "cli/sql/sql_script.h"
@@ -21,11 +21,6 @@ namespace {
 int sql_error(const std::string& text) {
   std::fprintf(stderr, "stator: sql: %s\n", printable(text).c_str());
   return 1;
-}
-
-size_t terminal_width() {
-  winsize size{};
-  return isatty(STDOUT_FILENO) != 0 && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
 // Stops at the first one that fails: those after it may build upon it.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/json_fields.h"
+#include "cli/client/terminal_width.h"
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/commands/init_check.h"
 #include "cli/cluster/launch/cluster_endpoint.h"
@@ -56,10 +57,16 @@ ClusterState fresh(const ClusterCommand& command) {
   return new_cluster(nodes, command.zone_count.value_or(std::min(nodes, kClusterZonesDefault)));
 }
 
+// Scripts parse the long form, so the output is short only if all of it goes to a terminal.
+bool has_brief_output(const ClusterCommand& command) {
+  return !command.json && terminal_width() != 0 && isatty(STDERR_FILENO) != 0;
+}
+
 // Says what is special about nodes that run already; returns the others.
 std::set<unsigned> nodes_to_start(const ClusterState& state, const Launcher& launcher,
-                                  const ClusterFolder& folder) {
+                                  const ClusterFolder& folder, bool brief) {
   std::set<unsigned> down;
+  size_t running = 0;
   for (const ClusterNode& node : state.nodes) {
     const std::string name = "node " + std::to_string(node.id);
     switch (process_state(node.process)) {
@@ -71,10 +78,12 @@ std::set<unsigned> nodes_to_start(const ClusterState& state, const Launcher& lau
             command_line(launcher, "resume " + std::to_string(node.id), folder.path()) + "` resumes it");
         break;
       case ProcessState::kUp:
-        say(name + " is already running (pid " + std::to_string(node.process.pid) + ")");
+        ++running;
+        if (!brief) say(name + " is already running (pid " + std::to_string(node.process.pid) + ")");
         break;
     }
   }
+  if (brief && running != 0) say(count_of(running, "node") + (running == 1 ? " is" : " are") + " already running");
   return down;
 }
 
@@ -104,7 +113,7 @@ Result<Started> start_processes(ClusterFolder& folder, const ClusterCommand& com
   ClusterState& state = started.state;
   state.version = launcher.version;
   state.prometheus = command.prometheus.value_or(state.prometheus);
-  started.nodes = nodes_to_start(state, launcher, folder);
+  started.nodes = nodes_to_start(state, launcher, folder, has_brief_output(command));
   uint16_t first_port = command.port.value_or(kDefaultPort);
   const ClusterNode& first = state.nodes.front();
   if ((command.port && first.port != *command.port) || (command.admin_port && first.admin_port != *command.admin_port)) {
@@ -153,14 +162,43 @@ std::string fault_lines(const ClusterState& state, const ClusterNode& node) {
   return answer && answer->status == 200 ? "\n" + dev_lines(answer->body) : "";
 }
 
+std::string banner_head(const ClusterState& state, const Readiness& readiness, const Launcher& launcher) {
+  return "\nStator " + launcher.version + ": " + count_of(readiness.ready.size(), "node") +
+         (readiness.ready.size() == 1 ? " serves" : " serve") + " the DynamoDB API\n\n  endpoint " + client_url(state) +
+         "\n  console  " + state.find(*readiness.ready.begin())->admin() + "/console\n";
+}
+
+std::string cluster_client_lines(const ClusterState& state, const ClusterNode& serving) {
+  const bool auth = model::lower_case(state.setting("auth")) == "on";
+  return client_lines(client_url(state), auth, serving.tls_cert, state.setting("region"));
+}
+
+std::string stop_line(const ClusterFolder& folder, const Launcher& launcher, bool foreground) {
+  return (foreground ? "Ctrl-C" : command_line(launcher, "stop", folder.path())) + " stops them.\n";
+}
+
+// Leaves the nodes' own addresses to `status`, and says how to connect only if the cluster was not running before.
+std::string brief_banner(const Started& started, const Readiness& readiness, const ClusterFolder& folder,
+                         const Launcher& launcher, bool foreground) {
+  const ClusterState& state = started.state;
+  const ClusterNode& serving = *state.find(*readiness.ready.begin());
+  std::string text = banner_head(state, readiness, launcher);
+  if (state.prometheus) text += "  " + prometheus_line(folder) + "\n";
+  for (const ClusterNode& node : state.nodes) {
+    if (!readiness.ready.contains(node.id)) text += "  node " + std::to_string(node.id) + " is not ready\n";
+  }
+  text += fault_lines(state, serving);
+  if (started.nodes.size() < state.nodes.size()) return foreground ? text + "\n" + stop_line(folder, launcher, true) : text;
+  const std::string lines = cluster_client_lines(state, serving);
+  const std::string first_paragraph = lines.substr(0, lines.find("\n\n"));
+  return text + "\n" + first_paragraph + "\n\n" + command_line(launcher, "status", folder.path()) + " lists the nodes.\n" +
+         stop_line(folder, launcher, foreground);
+}
+
 std::string banner(const ClusterState& state, const Readiness& readiness, const ClusterFolder& folder,
                    const Launcher& launcher, bool foreground) {
   const ClusterNode& serving = *state.find(*readiness.ready.begin());
-  const bool auth = model::lower_case(state.setting("auth")) == "on";
-  std::string text = "\nStator " + launcher.version + ": " + count_of(readiness.ready.size(), "node") +
-                     (readiness.ready.size() == 1 ? " serves" : " serve") + " the DynamoDB API\n\n";
-  const std::string endpoint = client_url(state);
-  text += "  endpoint " + endpoint + "\n  console  " + serving.admin() + "/console\n\n";
+  std::string text = banner_head(state, readiness, launcher) + "\n";
   for (const ClusterNode& node : state.nodes) {
     text += "  node " + std::to_string(node.id) + "  zone " + node.zone + "  endpoint " + node.endpoint() +
             "  metrics " + node.admin() + "/metrics  pid " + std::to_string(node.process.pid) +
@@ -170,13 +208,12 @@ std::string banner(const ClusterState& state, const Readiness& readiness, const 
   // The console has to survive the suggested kill, so that it can show the failover.
   const auto other = std::ranges::find_if(state.nodes, [&](const ClusterNode& node) { return node.id != serving.id; });
   const std::string victim = std::to_string(other == state.nodes.end() ? serving.id : other->id);
-  text += "\n" + client_lines(endpoint, auth, serving.tls_cert, state.setting("region")) + "\n  " +
+  text += "\n" + cluster_client_lines(state, serving) + "\n  " +
           command_line(launcher, "status", folder.path()) + "\n  " +
           command_line(launcher, "kill " + victim, folder.path()) + "\n  " +
           command_line(launcher, "restart " + victim, folder.path()) +
           "\n  " + prometheus_line(folder) + "\n\n";
-  return text + (foreground ? std::string("Ctrl-C stops them.\n")
-                            : command_line(launcher, "stop", folder.path()) + " stops them.\n");
+  return text + stop_line(folder, launcher, foreground);
 }
 
 // Tells why there is no quorum, node by node, and takes back what this command started.
@@ -280,7 +317,8 @@ int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
   print_init_table_warnings(started->logs);
   char seconds[32];
   std::snprintf(seconds, sizeof seconds, "%.2f", std::chrono::duration<double>(Clock::now() - begin).count());
-  say("serving " + std::string(seconds) + " s after the start");
+  const bool brief = has_brief_output(command);
+  if (!brief) say("serving " + std::string(seconds) + " s after the start");
   if (!state.prometheus) {
     if (command.prometheus == false) stop_prometheus(folder);
   } else if (auto done = start_prometheus(folder); !done) {
@@ -288,7 +326,8 @@ int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
     say("warning: " + done.error() + "; `--prometheus=false` stops trying");
   }
   if (command.quiet) return 0;
-  const std::string text = banner(state, readiness, folder, launcher, command.foreground);
+  const std::string text = brief ? brief_banner(*started, readiness, folder, launcher, command.foreground)
+                                 : banner(state, readiness, folder, launcher, command.foreground);
   if (command.json) {
     std::fputs(text.c_str(), stderr);
     std::fputs(to_json(gather(folder, state)).c_str(), stdout);

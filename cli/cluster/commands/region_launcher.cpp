@@ -11,6 +11,7 @@
 #include "api/json_edit.h"
 #include "api/json_fields.h"
 #include "api/regions/region_records.h"
+#include "cli/client/terminal_width.h"
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/launch/cluster_endpoint.h"
 #include "cli/cluster/launch/cluster_launch.h"
@@ -296,7 +297,7 @@ class LocalRegions {
     do {
       if (command_.json) print_json(status_json());
       for (const std::string& name : command_.json ? std::vector<std::string>{} : names_)
-        std::fputs(printable_lines("region " + name + "\n\n" + to_text(view_of(name)) + "\n").c_str(), stdout);
+        std::fputs(printable_lines("region " + name + "\n\n" + to_text(view_of(name), terminal_width()) + "\n").c_str(), stdout);
     } while (command_.watch && std::fflush(stdout) == 0 && !stop_signal_came(std::chrono::seconds(1)));
     const auto healthy = [this](const std::string& name) { return problems_of(view_of(name)).empty(); };
     const auto restartable = [this](const std::string& name) { return what_is_missing(view_of(name)).empty(); };

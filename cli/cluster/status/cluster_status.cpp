@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <functional>
 
+#include "cli/client/terminal_width.h"
 #include "cli/cluster/launch/cluster_endpoint.h"
 #include "cli/cluster/launch/cluster_launch.h"
 #include "cli/cluster/local/local_server.h"
@@ -94,7 +95,7 @@ ClusterView with_other_members(ClusterView view) {
 }
 
 void print_view(const ClusterView& view, bool json) {
-  std::fputs((json ? printable_json(to_json(view)) : printable_lines(to_text(view))).c_str(), stdout);
+  std::fputs((json ? printable_json(to_json(view)) : printable_lines(to_text(view, terminal_width()))).c_str(), stdout);
 }
 
 int show_view(const ClusterCommand& command, const ViewSource& source) {

@@ -9,6 +9,7 @@
 #include "api/record_codec.h"
 #include "cli/cluster/status/cluster_problems.h"
 #include "cli/server_names.h"
+#include "model/text.h"
 #include "net/admin/problems_json.h"
 #include "server/output/columns.h"
 
@@ -178,8 +179,10 @@ std::string space_lines(const std::vector<net::TableSpace>& tables) {
   return text;
 }
 
-std::string nodes_text(const ClusterView& view, const monitoring::Problems& problems) {
-  std::vector<std::vector<std::string>> rows{
+using NodeRows = std::vector<std::vector<std::string>>;
+
+NodeRows node_rows(const ClusterView& view, const monitoring::Problems& problems) {
+  NodeRows rows{
       {"node", "zone", "state", "ready", "leaders", "replicas", "endpoint", "admin", "pid", "disk", "load", "build"}};
   for (const NodeView& one : view.nodes) {
     const MemberView addresses = addresses_of(one);
@@ -198,7 +201,45 @@ std::string nodes_text(const ClusterView& view, const monitoring::Problems& prob
                     percent_or_dash(used_share_of_disk(one.vitals)), percent_or_dash(one.vitals.load),
                     or_dash(one.vitals.build)});
   }
-  return columns(rows);
+  return rows;
+}
+
+// Empty if the nodes differ, or if none responds. Of a node that does not respond, its peers may know only the release.
+std::string common_build(const std::vector<NodeView>& nodes) {
+  const auto first = std::ranges::find_if(nodes, [](const NodeView& one) { return one.answer.has_value(); });
+  if (first == nodes.end()) return {};
+  const std::string& build = first->vitals.build;
+  const auto has_it = [&](const NodeView& one) {
+    return one.answer ? one.vitals.build == build : build.starts_with(one.vitals.build);
+  };
+  return std::ranges::all_of(nodes, has_it) ? build : "";
+}
+
+// Says only once what is repeated: the build, and the host in a node's two addresses. If the table is still too wide, the
+// addresses and builds get a table of their own.
+std::string fitted_nodes_text(NodeRows rows, const std::string& build, size_t width) {
+  const auto column = [&](const char* name) { return std::ranges::find(rows.front(), name) - rows.front().begin(); };
+  const auto endpoint = column("endpoint"), admin = column("admin");
+  for (auto& row : rows) {
+    const std::string& api_url = row.begin()[endpoint];
+    std::string& admin_url = row.begin()[admin];
+    const size_t port = admin_url.rfind(':');
+    if (port != std::string::npos && api_url.starts_with(admin_url.substr(0, port + 1))) admin_url.erase(0, port);
+    if (!build.empty()) row.pop_back();
+  }
+  const std::string build_line = build.empty() ? "" : "build     " + build + "\n";
+  const std::string whole = columns(rows);
+  const auto fits = [&](std::string_view line) { return line.size() <= width; };
+  if (std::ranges::all_of(model::split(whole, '\n'), fits)) return whole + "\n" + build_line;
+  NodeRows addresses;
+  for (auto& row : rows) {
+    addresses.push_back({row.front(), row.begin()[endpoint], row.begin()[admin]});
+    row.erase(row.begin() + endpoint, row.begin() + admin + 1);
+    if (!build.empty()) continue;
+    addresses.back().push_back(row.back());
+    row.pop_back();
+  }
+  return columns(rows) + "\n" + columns(addresses) + "\n" + build_line;
 }
 
 // Each node has its own connections to other regions, and sends the writes of the partitions that it leads. So a region counts as
@@ -326,9 +367,10 @@ std::string to_json(const ClusterView& view) {
   return text + "\n";
 }
 
-std::string to_text(const ClusterView& view) {
+std::string to_text(const ClusterView& view, size_t width) {
   const monitoring::Problems problems = find_problems(view);
-  std::string text = nodes_text(view, problems) + "\n";
+  const NodeRows nodes = node_rows(view, problems);
+  std::string text = width == 0 ? columns(nodes) + "\n" : fitted_nodes_text(nodes, common_build(view.nodes), width);
   if (view.minority_view) text += "view      of a minority only: the nodes that do not respond may be serving without it\n";
   if (!view.endpoint.empty()) text += "endpoint  " + view.endpoint + "\n";
   if (const auto ready = std::ranges::find_if(view.nodes, &NodeView::ready); ready != view.nodes.end())

@@ -65,7 +65,8 @@ struct ClusterView {
 ClusterView combine(std::string data_dir, std::vector<NodeView> nodes);
 
 std::string to_json(const ClusterView& view);  // one object and a newline
-std::string to_text(const ClusterView& view);
+// With the `width` of a terminal, the table of nodes is shortened to fit it. 0 gives the form that scripts parse.
+std::string to_text(const ClusterView& view, size_t width = 0);
 const char* name_of(ProcessState state);  // up, paused, down
 
 }  // namespace stator::cli

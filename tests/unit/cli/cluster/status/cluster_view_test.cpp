@@ -167,6 +167,17 @@ TEST(ClusterView, TheViewOfAnIsolatedNodeIsNotTakenForTheClusters) {
   EXPECT_THAT(to_text(combine({}, {isolated, unseen})), testing::AllOf(HasSubstr(" unknown "), HasSubstr("of a minority only")));
 }
 
+TEST(ClusterView, ATerminalShowsEachBuildIfTheyDiffer) {
+  ClusterView view = combine("/d", {view_of(1, kUp, true, answer(1, "1", "2")), view_of(2, kUp, true, answer(2, "1", "2"))});
+  view.nodes[0].vitals.build = "0.1.0+5.gabcdef0";
+  view.nodes[1].vitals.build = "0.1.0";
+  EXPECT_THAT(to_text(view, 200), testing::AllOf(HasSubstr("load  build\n"), HasSubstr("-     0.1.0\n")));
+  EXPECT_THAT(to_text(view, 80), HasSubstr("load\n"));
+  EXPECT_THAT(to_text(view, 80), HasSubstr("\n2     http://127.0.0.1:9000  :9100  0.1.0\n"));
+  view.nodes[1].answer.reset();  // its peers know only its release
+  EXPECT_THAT(to_text(view, 200), HasSubstr("\nbuild     0.1.0+5.gabcdef0\n"));
+}
+
 TEST(ClusterView, AnswersThatAreNone) {
   EXPECT_FALSE(parse_node_answer("").ok());
   EXPECT_FALSE(parse_node_answer("[]").ok());
