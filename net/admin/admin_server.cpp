@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/json_fields.h"
+#include "net/admin/member_proof.h"
 #include "net/gateway/audited_options.h"
 #include "net/http/admin_hint.h"
 #include "net/http/query_string.h"
@@ -145,8 +146,9 @@ void AdminServer::handle(Exchange exchange) {
   const std::string_view path = path_of(request);
   const auto route =
       std::ranges::find_if(routes_, [&](const AdminRoute& r) { return r.method == method && route_has_path(r, path); });
-  const bool loads_module = route != routes_.end() && route->caller == AdminCaller::kAnybody && is_own_origin(request);
-  if (is_cross_origin(request) && !loads_module)
+  const bool is_public = route != routes_.end() && route->caller == AdminCaller::kAnybody;
+  // A page's own modules are requested with an Origin too.
+  if (is_cross_origin(request) && !(is_public && (is_own_origin(request) || path == kMemberProofPath)))
     return exchange.respond(audited(request, admin_text(403, "web pages may not call the admin port\n")));
   if (token_ && method == Method::kGet && path == kTokenProofPath) {
     HttpResponse proof = prove_token(*token_, request.target());

@@ -28,6 +28,7 @@ std::optional<ClusterSnapshot> read_cluster_snapshot(std::string_view json) {
   if (!document) return std::nullopt;
   ClusterSnapshot snapshot;
   snapshot.self = document->node;
+  snapshot.cluster_id = document->cluster_id;
   snapshot.metadata_leader = document->metadata_leader.value_or(0);
   for (const ClusterDocument::Member& node : document->members)
     snapshot.nodes[node.id] = {node.connected, node.phase, node.admin};

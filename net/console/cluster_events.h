@@ -30,6 +30,7 @@ struct ClusterSnapshot {
   using Table = std::map<std::string, Partition>;  // by id
 
   uint64_t self = 0;
+  std::string cluster_id;
   uint64_t metadata_leader = 0;
   std::map<uint64_t, Node> nodes;
   std::map<std::string, Table> tables;

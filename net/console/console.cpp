@@ -1,6 +1,7 @@
 // The console's routes, and the threads that take and copy samples.
 #include "net/console/console.h"
 
+#include <openssl/crypto.h>
 #include <pthread.h>
 
 #include <algorithm>
@@ -8,6 +9,8 @@
 #include "api/json.h"
 #include "api/percent_encoding.h"
 #include "model/text.h"
+#include "net/admin/admin_token.h"
+#include "net/admin/member_proof.h"
 #include "net/console/console_page.h"
 #include "net/http/query_string.h"
 #include "os/wall_clock.h"
@@ -50,6 +53,11 @@ AdminRoutes Console::routes() {
                         document_route("/console/events", events), get_route("/console/history", AdminCaller::kObserver, history),
                         get_route("/console/samples", AdminCaller::kObserver, samples),
                         document_route("/console/regions", [this] { return regions_json(); })};
+  const auto endpoint = [this] { return admin_json(200, R"({"port":)" + std::to_string(sources_.shared_port()) + "}"); };
+  routes.push_back({Method::kGet, "/console/endpoint", AdminCaller::kObserver,
+                    [this, endpoint](Exchange exchange) { respond_on_own_thread(std::move(exchange), endpoint); }});
+  routes.push_back(get_route(kMemberProofPath, AdminCaller::kAnybody,
+                             [this](const HttpRequest& request) { return prove_membership(request); }));
   // The other node sees this one as the caller, so each path needs here what it needs there.
   const std::pair<std::string_view, AdminCaller> forwarded[] = {
       {"/cluster", AdminCaller::kObserver},         {"/jobs", AdminCaller::kObserver},
@@ -176,6 +184,22 @@ std::optional<std::string> Console::server_json() {
   return text;
 }
 
+// A page that does not know the cluster's id cannot read the response, nor even its status.
+HttpResponse Console::prove_membership(const HttpRequest& request) {
+  os::MutexLock lock(mutex_);
+  const bool is_member = !events_.latest().cluster_id.empty();
+  const std::string key = member_proof_key(events_.latest().cluster_id, events_.latest().self);
+  lock.unlock();
+  const std::string nonce = console_parameter(request, "nonce");
+  const std::string given = console_parameter(request, "proof");
+  const std::string expected = token_proof(key, Prover::kClient, nonce);
+  if (!is_member || given.size() != expected.size() || CRYPTO_memcmp(given.data(), expected.data(), given.size()) != 0)
+    return admin_text(403, "this is another node, or a node of another cluster\n");
+  HttpResponse response = admin_text(200, token_proof(key, Prover::kServer, nonce));
+  response.add_header("Access-Control-Allow-Origin", "*");
+  return response;
+}
+
 // The page names a node, never an address: only members of the cluster are asked.
 void Console::ask_peer(Exchange exchange, std::string_view path) {
   const HttpRequest& request = exchange.request();
@@ -191,15 +215,18 @@ void Console::ask_peer(Exchange exchange, std::string_view path) {
                     "&index=" + api::percent_encoded(console_parameter(request, "index"));
   const std::string_view authorization = request.header("authorization").value_or("");
   question.token = authorization.substr(authorization.rfind(' ') + 1);
+  respond_on_own_thread(std::move(exchange), [this, question = std::move(question)] {
+    auto reply = sources_.ask_peer(question);
+    return reply ? admin_json(reply->status, std::move(reply->body)) : admin_error(502, reply.error());
+  });
+}
 
+// The admin port has one thread, which must not wait for a disk or for another node.
+void Console::respond_on_own_thread(Exchange exchange, std::function<HttpResponse()> respond) {
   questions_.remove_if([](const auto& one) { return one.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
   if (questions_.size() >= kPeerQuestionsMax) return exchange.respond(admin_error(503, "Too many questions to other nodes"));
-  auto ask = [this, question = std::move(question), exchange = std::move(exchange)]() mutable {
-    auto reply = sources_.ask_peer(question);
-    if (!reply) return exchange.respond(admin_error(502, reply.error()));
-    exchange.respond(admin_json(reply->status, std::move(reply->body)));
-  };
-  questions_.push_back(std::async(std::launch::async, std::move(ask)));
+  auto work = [respond = std::move(respond), exchange = std::move(exchange)]() mutable { exchange.respond(respond()); };
+  questions_.push_back(std::async(std::launch::async, std::move(work)));
 }
 
 }  // namespace stator::net

@@ -39,6 +39,8 @@ class Console {
     std::function<model::Result<AdminReply, std::string>(const PeerQuestion&)> ask_peer;
     std::function<std::string()> token;                                 // of this node's admin port; empty: it has none
     std::function<std::map<std::string, std::string>()> region_admins;  // the URL of an admin port in each other region
+    // The port of an endpoint on this machine that leads to all nodes; 0 if there is none. It may block.
+    std::function<uint16_t()> shared_port;
   };
   // What the page needs to know before it can call the API.
   struct Server {
@@ -76,7 +78,9 @@ class Console {
   std::string samples_json(uint64_t of, int64_t since_ms);
   std::string regions_json() const;
   std::optional<std::string> server_json();
+  HttpResponse prove_membership(const HttpRequest& request);
   void ask_peer(Exchange exchange, std::string_view path);
+  void respond_on_own_thread(Exchange exchange, std::function<HttpResponse()> respond);
 
   const Sources sources_;
   std::list<std::future<void>> questions_;    // under way; the admin thread's

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "net/admin/member_proof.h"
 #include "net/console/console_assets.h"
 #include "net/http/source_header.h"
 #include "net/http/web_origin.h"
@@ -19,14 +20,15 @@ std::string_view console_asset_type(std::string_view name) {
   return name.ends_with(".svg") ? "image/svg+xml" : "text/html; charset=utf-8";
 }
 
-// The page calls the API at the host that it came from, on a port that may have been forwarded.
-std::string console_api_source(const HttpRequest& request) {
+// The page calls the API at the host that it came from, on a port that may have been forwarded. Of other hosts it may call one
+// path. The policy cannot name the nodes, because anybody may read it and nodes join while a page is open.
+std::string console_connect_sources(const HttpRequest& request) {
   const std::string scheme = request.header(kSecureHeader) ? "https:" : "http:";
   const std::string_view host = host_without_port(request.header("host").value_or(""));
   constexpr std::string_view kNameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-";
   // The grammar of policies has neither IPv6 addresses nor underscores.
   if (host.empty() || host.find_first_not_of(kNameCharacters) != std::string_view::npos) return scheme;
-  return scheme + "//" + std::string(host) + ":*";
+  return scheme + "//" + std::string(host) + ":* " + scheme + "//*:*" + kMemberProofPath;
 }
 
 HttpResponse console_asset_response(const HttpRequest& request, std::string_view name) {
@@ -38,7 +40,7 @@ HttpResponse console_asset_response(const HttpRequest& request, std::string_view
   response.body = asset->content;
   response.add_header("Content-Security-Policy",
                       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self' " +
-                          console_api_source(request) +
+                          console_connect_sources(request) +
                           "; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
                           "require-trusted-types-for 'script'; trusted-types 'none'");
   response.add_header("X-Content-Type-Options", "nosniff");

@@ -230,7 +230,7 @@ class ServerProcess {
       now->run(body, std::move(done));
     };
     const auto instance = [this](const net::HttpRequest&) { return net::admin_json(200, net::instance_json(instance_)); };
-    console_.emplace(console_sources(config_.security, metrics_, regions_, access.token, cluster_status));
+    console_.emplace(console_sources(config_.security, metrics_, regions_, config_.data_dir, access.token, cluster_status));
     net::AdminRoutes routes = health_.routes(metrics_);
     routes.push_back(net::document_route("/cluster", cluster_status));
     routes.push_back(net::get_route(net::kInstancePath, net::AdminCaller::kAnybody, instance));

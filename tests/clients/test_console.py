@@ -339,6 +339,7 @@ def test_foreign_pages_get_nothing_from_the_consoles_routes(server):
         "history",
         "samples",
         "regions",
+        "endpoint",
         "peer/cluster",
         "peer/jobs",
         "peer/insights",

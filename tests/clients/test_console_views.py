@@ -107,11 +107,11 @@ def test_a_node_has_a_page(console, cluster):
     expect(console.page.get_by_role("main")).to_contain_text("no such node")
 
 
-def test_backups_come_first_and_idle_jobs_are_hidden(console, cluster):
+def test_jobs_come_first_and_idle_ones_are_hidden(console, cluster):
     client = cluster.client()
     arn = client.create_backup(TableName=tables.create(client), BackupName="nightly")["BackupDetails"]["BackupArn"]
     console.open(admin(cluster), "jobs")
-    expect(console.page.get_by_role("heading", level=2).first).to_have_text("Backups")
+    expect(console.page.get_by_role("heading", level=2).first).to_have_text("Jobs")
     expect(row(console, "Backups", arn)).to_contain_text("Available")
     expect(console.card("Jobs")).to_contain_text("All jobs are idle")
     console.page.get_by_label("Show idle jobs").check()
@@ -262,6 +262,9 @@ def test_the_largest_users_of_space_are_shown(console, cluster):
     subprocess.run([BINARY, "space", "limit", table, "2MB", "--admin", admin(cluster)], check=True)
     console.open(admin(cluster))
     expect(row(console, "Largest users of space", table)).to_contain_text("Over 2")
+    expect(console.page.get_by_role("heading", level=2).last).to_have_text("Partitions")
+    expect(console.card("Largest users of space")).to_contain_text("also holds its Raft log")
+    expect(row(console, "Largest users of space", table).get_by_role("link")).to_have_attribute("href", f"#/tables/{table}")
     client.delete_table(TableName=table)
     expect(row(console, "Largest users of space", table)).to_contain_text(re.compile(r"deleted.*4\.\d M"))
 

@@ -1,4 +1,4 @@
-// The view Cluster: problems, requests, nodes by zone, recent events, other regions and partitions.
+// The view Cluster: problems, requests, nodes by zone, recent events, other regions, the largest tables and partitions.
 /** @import {Cluster, ClusterNode, Partition} from "./types.js" */
 import { cluster, fromAllNodes, fromNode, healthOf, isUp, leaderOf, onCluster, userTables } from "./cluster.js";
 import { importCommand } from "./commands.js";
@@ -176,8 +176,8 @@ export function showCluster(root, signal) {
     gaps,
     h("div", { class: "columns" }, card("Nodes", nodes), eventsCard(signal)),
     regionsCard(signal),
-    partitionsCard(signal, () => true),
     spaceCard(signal),
+    partitionsCard(signal, () => true),
   );
 
   const show = () => {

@@ -1,7 +1,7 @@
 // A scan or query as the user describes it: its form in the page's address, and the request that it makes. Pure.
 /** @import {Item, Table, Value} from "./types.js" */
 import { Placeholders } from "./expressions.js";
-import { indexesOf, keyNames, typeOf } from "./values.js";
+import { attribute, indexesOf, keyNames, typeOf } from "./values.js";
 
 export const KEY_OPERATORS = ["=", "<", "<=", ">", ">=", "begins with", "between"];
 export const PRESENCE_OPERATORS = ["exists", "does not exist"];
@@ -79,6 +79,32 @@ export const schemaOf = (description, index) =>
 export const pageKeys = (description, index) => [
   ...new Set([...keyNames(schemaOf(description, index)), ...keyNames(description.KeySchema)]),
 ];
+
+/**
+ * The query for the items that share a key with `item`, up to and including the attribute `name`; undefined if that is no key.
+ * If it belongs to several keys, a partition key wins over a sort key, then the `current` index, then the table.
+ * @param {Table} description
+ * @param {string} current the index that is being read; empty for the table
+ * @param {Item} item
+ * @param {string} name
+ * @returns {Pick<Query, "index" | "keys"> | undefined}
+ */
+export function queryOfKey(description, current, item, name) {
+  // An item is not in an index if it lacks an attribute of its key, or has it with another type.
+  const textOf = (/** @type {string} */ key) => attribute(item, key)?.[/** @type {"S" | "N" | "B"} */ (typeOf(description, key))];
+  const sources = [current, "", ...indexesOf(description).map(({ IndexName }) => IndexName)]
+    .map((index) => ({ index, schema: schemaOf(description, index) }))
+    .filter(({ schema }) => keyNames(schema).every(textOf));
+  for (const role of ["HASH", "RANGE"]) {
+    for (const { index, schema } of sources) {
+      const last = schema.findIndex((part) => part.AttributeName === name && part.KeyType === role);
+      if (last < 0) continue;
+      const names = keyNames(schema.filter((part, at) => part.KeyType === "HASH" || at <= last));
+      return { index, keys: names.map((key) => ({ name: key, operator: "=", value: textOf(key) ?? "", upper: "" })) };
+    }
+  }
+  return undefined;
+}
 
 /** @param {string} name of the attribute, for errors @param {string} type @param {string} text @returns {Value} */
 function valueOf(name, type, text) {

@@ -1,5 +1,6 @@
 // The tab Items: scans or queries a table as the page's address says, and leads to the dialogs for items, columns and downloads.
 /** @import {Query} from "./item_query.js" */
+/** @import {Linker} from "./results.js" */
 /** @import {Item, Page, Table} from "./types.js" */
 import { setViewParameters, viewParameters } from "./address.js";
 import { formDialog } from "./dialogs.js";
@@ -7,7 +8,7 @@ import { h, patch } from "./dom.js";
 import { download } from "./download.js";
 import { count } from "./format.js";
 import { addItem, openItem } from "./item_editor.js";
-import { fromParameters, notePaths, pageKeys, requestOf, toParameters } from "./item_query.js";
+import { fromParameters, notePaths, pageKeys, queryOfKey, requestOf, toParameters } from "./item_query.js";
 import { queryForm } from "./query_form.js";
 import {
   areMixed,
@@ -22,7 +23,7 @@ import {
 import { call } from "./server.js";
 import { describeTable } from "./table_actions.js";
 import { columnsOf, keyOf } from "./values.js";
-import { button, card, empty, muted } from "./widgets.js";
+import { button, card, empty, href, muted } from "./widgets.js";
 
 /**
  * @param {Table} description
@@ -89,12 +90,21 @@ export function itemBrowser(description) {
   /** @type {Map<string, string>} */
   const seenPaths = new Map();
 
+  /** @type {Linker} */
+  function linkKey(item, name, content) {
+    const found = queryOfKey(description, query.index, item, name);
+    if (!found) return content;
+    const parameters = toParameters({ ...found, descending: false, filters: [], columns: query.columns });
+    const title = `Query ${found.index ? `the index ${found.index}` : "the table"} for this key`;
+    return h("a", { class: "key-link", href: `${href("tables", description.TableName)}?${parameters}`, title }, content);
+  }
+
   /** @param {Item[]} items */
   function draw(items) {
     for (const item of items) notePaths(item, seenPaths);
     const open = (/** @type {Item} */ item) => openItem(item, target);
-    if (!query.columns.length && keys().length > 1 && areMixed(items, keys())) return groupedItems(items, keys(), open);
-    if (items.length) return itemTable(items, keys(), open, query.columns);
+    if (!query.columns.length && keys().length > 1 && areMixed(items, keys())) return groupedItems(items, keys(), open, linkKey);
+    if (items.length) return itemTable(items, keys(), open, query.columns, linkKey);
     if (query.filters.length) return empty("No items match the filter");
     return query.keys.length ? empty("No item has this key") : empty("No items");
   }

@@ -1,5 +1,5 @@
-// The view Backups and jobs: backups, the times that tables can be restored to, exports, imports and bulk puts, and what runs
-// in the background on all nodes.
+// The view Backups and jobs: what runs in the background on all nodes, backups, the times that tables can be restored to, exports,
+// imports and bulk puts.
 /** @import {Job} from "./types.js" */
 /** @import {Tone} from "./widgets.js" */
 import { backUpButton, describeRecovery, recoveryButtons, restoreButton } from "./backup_actions.js";
@@ -114,7 +114,8 @@ function jobsCard(signal) {
     const begun = new Set(jobs.filter(isBusy).map((job) => stepOf(job, job.node)));
     const isIdle = (/** @type {Job} */ job, /** @type {number} */ node) =>
       !job.consecutive_failures && !TASKS.includes(job.kind) && !(isBusy(job) && begun.has(stepOf(job, node)));
-    const rank = (/** @type {typeof jobs[number]} */ job) => (job.consecutive_failures ? 0 : !job.idle ? 1 : job.table ? 2 : 3);
+    const rank = (/** @type {typeof jobs[number]} */ job) =>
+      job.consecutive_failures ? 0 : !job.idle ? (job.state === "queued" ? 2 : 1) : job.table ? 3 : 4;
     jobs = [...answers]
       .flatMap(([node, answer]) => answer.jobs.map((job) => ({ ...job, node, idle: isIdle(job, node) })))
       .filter((job) => job.state !== "standby") // it runs on another node
@@ -271,10 +272,10 @@ function bulkPutsCard(signal) {
 export function showJobs(root, signal) {
   root.append(
     h("h1", {}, "Backups and jobs"),
+    ...jobsCard(signal),
     backupsCard(signal),
     recoveryCard(signal),
     transfersCard(signal),
     bulkPutsCard(signal),
-    ...jobsCard(signal),
   );
 }

@@ -1,8 +1,9 @@
 // Starts the console: connects, keeps the header and the banners current, and shows the view that the address names.
 /** @import {Fault} from "./types.js" */
-import { cluster, refreshCluster } from "./cluster.js";
+import { refreshCluster } from "./cluster.js";
 import { showCluster } from "./cluster_view.js";
 import { byId, h, patch } from "./dom.js";
+import { adminOrigin, hasWorkInProgress, moveToAnotherNode, otherNodes, takePreviousNode } from "./failover.js";
 import { plural } from "./format.js";
 import { showJobs } from "./jobs_view.js";
 import { showNode } from "./node_view.js";
@@ -29,6 +30,8 @@ import {
 } from "./widgets.js";
 
 const FAULTS_SHOWN = 5;
+// A node that is only being restarted keeps its page, and with it the user's credentials.
+const MOVE_AFTER_MS = 3000;
 
 const root = byId("view");
 let view = new AbortController();
@@ -36,6 +39,11 @@ let view = new AbortController();
 let connection = "new";
 /** Null: the server was not started with --dev. @type {Fault[] | null} */
 let faults = [];
+let lostAt = 0;
+/** The node whose console the user came from. The page says so until it shows another view. */
+let previousNode = takePreviousNode();
+
+const arrivalText = () => `Node ${previousNode} stopped responding, so you are now on the console of another node.`;
 
 function clearView() {
   view.abort();
@@ -157,6 +165,7 @@ function askForToken() {
         form(
           "fields",
           submit,
+          previousNode && h("p", {}, `${arrivalText()} The token was not passed on.`),
           muted("It is in the file that --admin-token-file names."),
           field("Admin token", token),
           refused,
@@ -171,14 +180,19 @@ function askForToken() {
 /** @param {unknown} [error] why the node does not answer */
 function showHeader(error) {
   patch(byId("health"), error ? badge("bad", "Disconnected") : verdict());
-  const others = cluster()
-    .nodes.filter((node) => node.id !== cluster().node)
-    .map((node) => [" ", consoleLink(node.admin, `Open node ${node.id}`, location.hash)]);
+  const others = otherNodes().map((node) => [" ", consoleLink(adminOrigin(node), `Open node ${node.id}`, location.hash)]);
+  const outlook =
+    others.length > 0 &&
+    (hasWorkInProgress()
+      ? " The page stays here, so that you do not lose your dialog or statement."
+      : " The page moves to another node as soon as it reaches one.");
+  const signInAgain = session.server?.auth && !session.key && " Sign in again to see items.";
   const active = faults ?? [];
   patch(
     byId("banners"),
     error instanceof Error &&
-      h("div", { class: "banner bad" }, h("strong", {}, "What you see is not current. "), error.message, others),
+      h("div", { class: "banner bad" }, h("strong", {}, "What you see is not current. "), error.message, outlook, others),
+    !error && previousNode && h("div", { class: "banner info" }, arrivalText(), signInAgain),
     active.length > 0 &&
       h(
         "div",
@@ -214,6 +228,7 @@ function lock(refusedToken) {
 async function refresh() {
   if (connection === "locked") return;
   const { token } = session;
+  const begun = performance.now();
   try {
     if (connection !== "open") {
       await connect(); // after a restart, the server's settings may be others
@@ -226,8 +241,10 @@ async function refresh() {
     } else if (connection === "new") {
       patch(root, failure(error));
     } else {
+      if (connection !== "lost") lostAt = begun;
       connection = "lost";
       showHeader(error);
+      if (performance.now() - lostAt >= MOVE_AFTER_MS) await moveToAnotherNode();
     }
     return;
   }
@@ -268,6 +285,7 @@ addEventListener("sign-in", askForKey);
 addEventListener("api-port", askForPort);
 addEventListener("server-replaced", startOver);
 addEventListener("hashchange", () => {
+  previousNode = undefined;
   showView();
   scrollTo(0, 0);
   if (document.activeElement === document.body) root.focus(); // the link that had the focus is gone

@@ -17,11 +17,19 @@ const choice = (texts, chosen) =>
     chosen,
   );
 
+/** Keys are often long and differ only at their end, so the field grows with its text. @param {string} type */
+function keyInput(type, value = "") {
+  const fit = () => (input.size = Math.min(Math.max(input.value.length + 4, 20), 64));
+  const input = textInput({ placeholder: PLACEHOLDERS[type], value, oninput: fit });
+  fit();
+  return input;
+}
+
 /** The inputs for one attribute of a key. @param {Table} description @param {KeyPart} part @param {KeyCondition} [initial] */
 function keyInputs(description, { AttributeName: name, KeyType }, initial) {
   const type = typeOf(description, name);
-  const value = textInput({ placeholder: PLACEHOLDERS[type], value: initial?.value });
-  const upper = textInput({ placeholder: PLACEHOLDERS[type], value: initial?.upper });
+  const value = keyInput(type, initial?.value);
+  const upper = keyInput(type, initial?.upper);
   const upperField = field("and", upper);
   const operators = KEY_OPERATORS.filter((one) => type !== "N" || one !== "begins with");
   const operator = choice(operators, initial?.operator);

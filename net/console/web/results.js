@@ -1,5 +1,5 @@
 // Shows the answer to a scan, query or statement as a table, one page at a time.
-/** @import {Content} from "./dom.js" */
+/** @import {Content, Leaf} from "./dom.js" */
 /** @import {Item, Page} from "./types.js" */
 import { h, patch } from "./dom.js";
 import { latency, plural } from "./format.js";
@@ -15,6 +15,7 @@ const MIXED_COLUMNS_MIN = 5;
 const MIXED_FILL_MAX = 0.7;
 
 /** @typedef {(previous: Page | undefined) => Promise<Page>} Reader reads the page after `previous` */
+/** @typedef {(item: Item, name: string, content: Leaf) => Leaf} Linker may put a link around the value of an attribute */
 
 /** @param {Page} page */
 export const hasMore = (page) => Boolean(page.LastEvaluatedKey ?? page.NextToken ?? page.surplus?.length);
@@ -36,13 +37,14 @@ export function defaultColumns(items, keys) {
  * @param {string[]} keys the first columns
  * @param {(item: Item) => void} open
  * @param {string[]} [chosen] the columns, if the user has chosen any
+ * @param {Linker} [link]
  */
-export function itemTable(items, keys, open, chosen = []) {
+export function itemTable(items, keys, open, chosen = [], link = (_item, _name, content) => content) {
   const shown = chosen.length ? chosen : defaultColumns(items, keys);
   const others = chosen.length ? 0 : columnsOf(items, keys).length - shown.length;
   const rows = items.map((item) => [
     button("Open", () => open(item)),
-    ...shown.map((name) => (keys.includes(name) ? wholeKey : cell)(attribute(item, name))),
+    ...shown.map((name) => link(item, name, (keys.includes(name) ? wholeKey : cell)(attribute(item, name)))),
   ]);
   // The blank keeps a name that begins with ">" from being read as an alignment.
   return table(["Item", ...shown.map((name) => ` ${name}`), ...(others ? [`and ${plural(others, "other")}`] : [])], rows);
@@ -60,15 +62,16 @@ export function areMixed(items, keys) {
  * @param {Item[]} items in the order of a scan or a query, so equal partition keys are adjacent
  * @param {string[]} keys the partition key comes first
  * @param {(item: Item) => void} open
+ * @param {Linker} link
  */
-export function groupedItems(items, keys, open) {
+export function groupedItems(items, keys, open, link) {
   const [partitionKey, ...otherKeys] = new Set(keys);
   /** @param {Item} item */
   const ownAttributes = (item) => {
     const names = columnsOf([item], []).filter((name) => !keys.includes(name));
     const pairs = names
       .slice(0, COLUMNS_MAX)
-      .map((name) => h("span", {}, h("bdi", { class: "muted" }, name), " ", cell(item[name])));
+      .map((name) => h("span", {}, h("bdi", { class: "muted" }, name), " ", link(item, name, cell(item[name]))));
     return h(
       "div",
       { class: "own-attributes" },
@@ -80,7 +83,7 @@ export function groupedItems(items, keys, open) {
     ["Item", ...otherKeys.map((name) => ` ${name}`), "Attributes"],
     items.map((item) => [
       button("Open", () => open(item)),
-      ...otherKeys.map((name) => wholeKey(attribute(item, name))),
+      ...otherKeys.map((name) => link(item, name, wholeKey(attribute(item, name)))),
       ownAttributes(item),
     ]),
   );
@@ -92,7 +95,7 @@ export function groupedItems(items, keys, open) {
       { scope: "row", colspan: String(otherKeys.length + 2) },
       h("bdi", {}, partitionKey),
       " ",
-      wholeKey(key),
+      link(items[at], partitionKey, wholeKey(key)),
     );
     row.before(h("tr", { class: "item-group" }, heading));
   });

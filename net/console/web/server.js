@@ -107,7 +107,7 @@ export async function refreshInstance() {
 }
 
 /** The API's address, as the browser reaches it. */
-export const apiOrigin = () => `${location.protocol}//${location.hostname}:${session.apiPort}`;
+export const apiOrigin = (port = session.apiPort) => `${location.protocol}//${location.hostname}:${port}`;
 
 /**
  * Throws unless the API's port belongs to the server that the page shows. Another one may have taken it since the last request,

@@ -57,6 +57,9 @@ function hmac(key, text) {
   return sha256(Uint8Array.from([...block.map((byte) => byte ^ 0x5c), ...inner]));
 }
 
+/** @param {string} key @param {string} text */
+export const hexHmac = (key, text) => hex(hmac(utf8(key), text));
+
 /**
  * The request's headers, with those that sign it. Its URL has at most one parameter, encoded by encodeURIComponent().
  * @param {{method: string, url: URL, headers: Record<string, string>, body: string}} request names of headers in lower case

@@ -3,7 +3,13 @@
 import { cluster, onCluster } from "./cluster.js";
 import { h, patch } from "./dom.js";
 import { bytes } from "./format.js";
-import { badge, card, muted, table } from "./widgets.js";
+import { session } from "./server.js";
+import { badge, card, href, muted, table } from "./widgets.js";
+
+const MEANING = "Sizes count one replica, before compression.";
+const REST_OF_FOLDER =
+  " A node's data folder also holds its Raft log and write-ahead logs, old versions of items that are not compacted yet, and " +
+  "8 to 768 MiB that it sets aside to start on a full disk.";
 
 /** @param {TableSpace} space */
 function spaceCells(space) {
@@ -11,7 +17,7 @@ function spaceCells(space) {
   const total = parts.reduce((sum, part) => sum + part);
   const limit = space.deleted ? null : space.limit_bytes;
   return [
-    [space.table, space.deleted && muted(" deleted")],
+    space.deleted ? [space.table, muted(" deleted")] : h("a", { href: href("tables", space.table) }, space.table),
     ...[total, ...parts].map((part) => bytes(part || null)),
     limit === null ? muted("none") : total > limit ? badge("warn", `Over ${bytes(limit)}`) : bytes(limit),
   ];
@@ -20,7 +26,8 @@ function spaceCells(space) {
 /** @param {AbortSignal} signal */
 export function spaceCard(signal) {
   const body = h("div");
-  const element = card("Largest users of space", body);
+  const note = h("footer", {}, muted(MEANING, !session.server?.in_memory && REST_OF_FOLDER));
+  const element = card("Largest users of space", [body, note]);
   onCluster(signal, () => {
     const rows = (cluster().space ?? []).map(spaceCells);
     element.hidden = !rows.length;

@@ -67,6 +67,7 @@ const noMatch = (statement) =>
 /** @param {string} name of the table that the first statement reads @param {string[]} keys */
 export function statementEditor(name, keys) {
   const linked = viewParameters().get("statement");
+  const sample = `SELECT * FROM ${identifier(name)}`;
   const results = new Results();
   const submit = submitButton("Run");
   const editor = h("textarea", { "aria-label": "Statement", spellcheck: "false", oninput: edited });
@@ -77,6 +78,7 @@ export function statementEditor(name, keys) {
   function edited() {
     Object.assign(draft, { table: name, text: editor.value });
     editor.rows = Math.min(Math.max(draft.text.split("\n").length + 1, 5), 20);
+    editor.toggleAttribute("data-unsaved", !["", viewParameters().get("statement") ?? sample].includes(editor.value));
   }
 
   /** @param {string} statement */
@@ -97,12 +99,13 @@ export function statementEditor(name, keys) {
     selected = verbOf(editor.value) === "SELECT" ? editor.value : "";
     save.disabled = !selected;
     setViewParameters(new URLSearchParams(selected ? { statement: selected } : {}));
+    edited();
     if (!selected) await write(editor.value);
     else await results.show(fullPages(selected), (items) => (items.length ? draw(items) : noMatch(selected)));
     submit.ariaDisabled = null;
   }
 
-  editor.value = linked ?? (draft.table === name ? draft.text : `SELECT * FROM ${identifier(name)}`);
+  editor.value = linked ?? (draft.table === name ? draft.text : sample);
   edited();
   editor.addEventListener("keydown", (event) => {
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) void run();

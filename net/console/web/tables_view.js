@@ -1,7 +1,7 @@
 // The view Tables: the list, and for one table its items, its schema and settings, its hot keys and the PartiQL editor.
 /** @import {Index, Item, KeyPart, Table, VectorIndex} from "./types.js" */
 import { backUpButton, describeRecovery, recoveryButtons } from "./backup_actions.js";
-import { fromAllNodes, fromNode, isUp, onCluster, silentText, userTables } from "./cluster.js";
+import { cluster, fromAllNodes, fromNode, isUp, onCluster, silentText, userTables } from "./cluster.js";
 import { partitionsCard } from "./cluster_view.js";
 import { importCommand } from "./commands.js";
 import { dangerButton } from "./dialogs.js";
@@ -14,7 +14,7 @@ import { pause } from "./polling.js";
 import { tableBadge } from "./problems.js";
 import { requestsPanel } from "./requests_view.js";
 import { createIndex, createTable, createVectorIndex } from "./schema_forms.js";
-import { apiOrigin, call, CallError, session } from "./server.js";
+import { admin, apiOrigin, call, CallError, session } from "./server.js";
 import { statementEditor } from "./statements.js";
 import {
   deleteIndex,
@@ -76,6 +76,15 @@ function capacityText({ ProvisionedThroughput: units }) {
     : "On demand";
 }
 
+/** The address to give to clients. A local cluster has one that outlives its nodes, but a forwarded port does not lead there. */
+async function endpointText() {
+  const isDirect = !session.apiPortGiven && session.apiPort === session.server?.api_port;
+  const none = { port: 0 };
+  const { port } = isDirect ? await admin("console/endpoint").catch(() => none) : none;
+  const label = port || cluster().nodes.length === 1 ? "Endpoint " : "Endpoint of this node ";
+  return Boolean(session.apiPort) && [muted(label), h("code", {}, apiOrigin(port || session.apiPort))];
+}
+
 /** @param {HTMLElement} root @param {AbortSignal} signal */
 export function showTables(root, signal) {
   const details = perTable(signal, describeTable, () => list.draw());
@@ -101,7 +110,8 @@ export function showTables(root, signal) {
     none: () => empty("No tables yet", "Create one here or with any SDK, or load a file into a new one:", importCommand()),
     shown: () => details.want(list.visible.map((row) => row.name)),
   });
-  const endpoint = Boolean(session.apiPort) && h("span", {}, muted("Endpoint "), h("code", {}, apiOrigin()));
+  const endpoint = h("span");
+  void endpointText().then((text) => patch(endpoint, text));
   const tools = h("div", { class: "tools" }, endpoint, button("Create table…", createTable));
   root.append(h("div", { class: "heading" }, h("h1", {}, "Tables"), tools), list.card("All tables"));
   onCluster(signal, () => list.show(userTables()));

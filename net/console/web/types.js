@@ -35,7 +35,7 @@
  * @typedef {{kind: string, severity: string, subject: string, text: string, advice: string, runbook: string}} Problem
  * @typedef {{node: number, metadata: {leader: number | null}, nodes: ClusterNode[], fully_replicated: boolean, ready?: boolean,
  *   has_majority?: boolean, region?: string, regions?: Region[], problems?: Problem[], can_lose?: string, build?: string,
- *   tables: {name: string, status: string, partitions: Partition[]}[], space?: TableSpace[]}} Cluster
+ *   tables: {name: string, status: string, partitions: Partition[]}[], space?: TableSpace[], cluster_id?: string}} Cluster
  * @typedef {{table: string, deleted: boolean, item_bytes: number, index_bytes: number, stream_bytes: number,
  *   unarchived_bytes: number, limit_bytes: number | null}} TableSpace
  * @typedef {{at: number, kind: string, node: number, from: number, count: number, tables: string[],

@@ -94,7 +94,8 @@ export function failure(error) {
   if (isError(error, "KeyRequired")) return empty("This server asks for a user's key", message, button("Sign in", ask("sign-in")));
   if (isError(error, "PortRequired")) return empty("Where is the API?", message, button("Set its port", ask("api-port")));
   const title = (error instanceof CallError && error.type) || "Error";
-  const hint = isError(error, "Unreachable") && muted("Is the port open to this browser, and its certificate trusted?");
+  const certificate = location.protocol === "https:" && " Does the browser trust its certificate?";
+  const hint = isError(error, "Unreachable") && muted("Is the node running, and its port open to this browser?", certificate);
   return h("div", { class: "state failure", role: "alert" }, h("strong", {}, title), h("span", {}, message), hint);
 }
 
