@@ -14,6 +14,7 @@
 #include "cli/copy/copy_display.h"
 #include "cli/copy/copy_guard.h"
 #include "cli/copy/copy_hazards.h"
+#include "cli/copy/rewound_target.h"
 #include "cli/copy/stream_follower.h"
 #include "cli/copy/table_comparison.h"
 #include "model/digest.h"
@@ -70,6 +71,7 @@ class CopyRun {
   bool follow(bool brief);
   bool verify();
   void pause_other_tables();
+  CopyResult<> check_target_kept_writes(const CopiedTable& table, CopyProgress& plan);
   CopyResult<> save_start(const CopiedTable& table);
   CopyResult<> scan(const CopiedTable& table);
   CopyResult<> scan_turn(const CopiedTable& table, std::atomic<uint64_t>& copied);
@@ -119,7 +121,7 @@ bool CopyRun::plan() {
   std::map<std::string, CopyProgress> plans;  // nothing is written unless all tables can be copied
   for (const CopiedTable& table : tables_) {
     auto plan = checked(table.name, plan_table_copy(clients_, table, command_, state_.get(table.name)));
-    if (!plan) return false;
+    if (!plan || !checked(table.name, check_target_kept_writes(table, *plan))) return false;
     guard_.record_marks(table.name, *plan);
     plans[table.name] = std::move(*plan);
   }
@@ -131,6 +133,21 @@ bool CopyRun::plan() {
     state_.update(plan.first, [&](CopyProgress& progress) { progress = plan.second; });
   }
   return checked("", state_.save()).ok();
+}
+
+CopyResult<> CopyRun::check_target_kept_writes(const CopiedTable& table, CopyProgress& plan) {
+  const auto rewound = is_copy_target_rewound(table, plan, {clients_, state_, writers_, pacer_});
+  if (!rewound) return model::Failure(rewound.error());
+  if (!*rewound) return {};
+  const std::string cause =
+      "the target has lost the last changes that were copied, as if it had been put back to an earlier state";
+  if (!command_.force) {
+    return model::Failure(cause + ": run --repair and then resume, or delete the table at the target to start over. " +
+                          "Nothing was written; if these items were changed on purpose, add --force");
+  }
+  print_error("warning: overridden by --force: " + table.name + ": " + cause);
+  plan.recent = {};
+  return {};
 }
 
 // A table is switched over by starting its copy again without its name. A copy of unrelated tables says nothing about it.
@@ -198,9 +215,11 @@ CopyResult<> CopyRun::scan_turn(const CopiedTable& table, std::atomic<uint64_t>&
   return readers_.for_each(start.segments.size(), [&](size_t i, CopyClients& clients) {
     const auto write_page = [&](ItemPage page, const SegmentProgress& next) -> CopyResult<> {
       const size_t items = page.size();
+      const WrittenPage summary(page);
       if (auto written = pages.write(writers_, std::move(page)); !written) return written;
       state_.update(table.name, [&](CopyProgress& progress) {
         progress.segments[i] = next;
+        progress.recent.add(summary);
         copied = progress.items += items;
       });
       return {};

@@ -37,6 +37,9 @@ std::string encode_copy_state(const CopyProgressByTable& tables) {
     out.key("current_at_ms").integer(table.current_at_ms).key("changes").integer(table.changes).key("segments").begin_array();
     for (const SegmentProgress& segment : table.segments)
       out.begin_object().key("after").string(segment.after).key("finished").boolean(segment.finished).end_object();
+    out.end_array().key("recent_writes").begin_array();
+    for (const RecentWrite& write : table.recent.writes)
+      out.begin_object().key("key").string(write.key).key("digest").string(write.digest).end_object();
     out.end_array().key("shards").begin_array();
     for (const auto& [id, shard] : table.lineage.shards) {
       out.begin_object().key("id").string(id).key("parent").string(shard.parent).key("first").string(shard.first);
@@ -106,6 +109,8 @@ std::optional<CopyProgressByTable> decode_copy_state(const std::string& json) {
     table.changes = number(saved, "changes");
     for (const Value& segment : api::json::objects_field(saved, "segments"))
       table.segments.push_back({text(segment, "after"), flag(segment, "finished")});
+    for (const Value& write : api::json::objects_field(saved, "recent_writes"))
+      table.recent.writes.push_back({text(write, "key"), text(write, "digest")});
     for (const Value& shard : api::json::objects_field(saved, "shards")) {
       table.lineage.shards[text(shard, "id")] = {text(shard, "parent"),   text(shard, "first"), number(shard, "needed_since"),
                                                  flag(shard, "finished"), text(shard, "last"),  text(shard, "iterator")};

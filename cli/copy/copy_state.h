@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/copy/copy_client.h"
+#include "cli/copy/recent_writes.h"
 #include "cli/copy/shard_lineage.h"
 #include "os/mutex.h"
 
@@ -42,6 +43,7 @@ struct CopyProgress {
   std::string previous_mark;   // that it found there
   std::string run;             // equal for tables that were last named by the same command
   bool switched = false;       // the tables that were followed together with it have gone on without it
+  RecentWrites recent;
 
   bool is_scanned() const { return !segments.empty() && std::ranges::all_of(segments, &SegmentProgress::finished); }
   // An application cannot have moved to a target that was incomplete.

@@ -206,6 +206,7 @@ CopyResult<> StreamFollower::add_record(const CopyClient& source, const api::jso
   if (!page.next.last.empty() && !is_later_sequence_number(*number, page.next.last)) return rewound_source();
   auto entry = pages_.entry_of_change(source, change, deletes);
   if (!entry) return model::Failure(entry.error());
+  if (on_record_) on_record_(*entry);
   page.changes[entry->key] = std::move(entry->item);
   page.next.last = *number;
   ++page.records;
@@ -366,7 +367,9 @@ CopyResult<> StreamFollower::read(CopyClient& source, const std::string& shard) 
   if (auto checked = drop_superseded(source, polling, *page); !checked) return checked;
   ItemPage entries;
   for (auto& [key, item] : page->changes) entries.push_back({key, std::move(item), 0, {}});
+  const WrittenPage summary(entries);
   if (auto written = pages_.write(writers_, std::move(entries)); !written) return written;
+  if (!summary.keys.empty()) state_.update(table_.name, [&](CopyProgress& published) { published.recent.add(summary); });
   polling.changes += page->records;
   polling_.at(shard) = polling;
   progress_.lineage.shards.at(shard) = std::move(page->next);
@@ -391,6 +394,39 @@ void StreamFollower::end_round() {
     published.current_at_ms = progress_.current_at_ms;
     published.changes = progress_.changes;
   });
+}
+
+// The shards take turns, because the records that the caller looks for are usually among the first of each.
+CopyResult<> StreamFollower::look_ahead(CopyClient& source, const std::function<bool(const BatchWriter::Entry&)>& visit) {
+  struct Reading {
+    std::optional<api::StreamPlace> end;
+    uint32_t empty_pages = 0;  // in a row
+    bool is_current = false;
+  };
+  std::map<std::string, Reading> readings;
+  bool wanted = true;
+  on_record_ = [&](const BatchWriter::Entry& entry) { wanted = wanted && visit(entry); };
+  for (const uint64_t horizon_ms = horizon_of(source);;) {
+    if (auto updated = update_lineage(); !updated) return updated;
+    const std::set<std::string> closed = progress_.lineage.parents();
+    std::vector<std::string> due = progress_.lineage.readable();
+    std::erase_if(due, [&](const std::string& id) { return readings[id].is_current && !closed.contains(id); });
+    if (due.empty() && broken_listings_ == 0 && (disabled_ || !progress_.lineage.awaits_children())) return {};
+    if (due.empty() && !os::sleep_for(kBusyShardPause, source.stop())) return model::Failure("cancelled");
+    for (const std::string& id : due) {
+      ShardProgress& shard = progress_.lineage.shards.at(id);
+      auto page = fetch(source, id, shard);
+      if (!page) return model::Failure(page.error());
+      if (!wanted) return {};
+      Reading& reading = readings[id];
+      reading.empty_pages = page->records == 0 ? reading.empty_pages + 1 : 0;
+      const auto next = api::decode_iterator(page->next.iterator);
+      if (next && !reading.end) reading.end = find_shard_end(source, stream_arn_, id);
+      const bool is_at_end = next && reading.end ? next->place >= *reading.end : page->last_change_ms >= horizon_ms;
+      reading.is_current = is_at_end || reading.empty_pages >= kEmptyPagesAtShardEnd;
+      shard = std::move(page->next);
+    }
+  }
 }
 
 }  // namespace stator::cli

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <future>
 #include <map>
 #include <optional>
@@ -35,6 +36,10 @@ class StreamFollower {
   CopyResult<> read(CopyClient& source, const std::string& shard);
   // Publishes the progress, which is valid even if a read has failed.
   void end_round();
+
+  // Instead of all the above: visits the records from the saved position to the present, until `visit` returns false. Writes
+  // and publishes nothing.
+  CopyResult<> look_ahead(CopyClient& source, const std::function<bool(const BatchWriter::Entry&)>& visit);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -87,6 +92,7 @@ class StreamFollower {
   std::optional<uint64_t> horizon_ms_;
   uint64_t skipped_at_ms_ = 0;  // the latest of all shards
   std::atomic<bool> may_look_up_ = true;
+  std::function<void(const BatchWriter::Entry&)> on_record_;  // only during look_ahead()
   // A large stream takes seconds to list, so another thread does that.
   CopyClients listing_clients_;
   std::future<CopyResult<Listing>> listing_;  // destroyed first

@@ -27,6 +27,19 @@ bool has_varied(const std::vector<ItemDigest>& lookups) {
 
 }  // namespace
 
+// Times over five years ago never expire.
+bool has_item_expired(const std::string& item, const std::string& attribute) {
+  constexpr double kFiveYears = 5 * 365 * 86'400.0;
+  if (attribute.empty()) return false;
+  thread_local api::json::Parser parser;
+  const auto parsed = parser.parse(item);
+  const auto value = parsed ? api::json::member(*parsed, attribute) : std::nullopt;
+  if (!value) return false;
+  const double age =
+      os::system_clock_seconds() - model::to_number<double>(api::json::text_field(*value, "N").value_or("")).value_or(0);
+  return age >= 0 && age < kFiveYears;
+}
+
 std::optional<CopyProgress> TableComparison::running_copy() const {
   if (command_.repair) return std::nullopt;  // this process holds the lock
   auto copy = read_running_copy(command_.state_file, table_.name);
@@ -185,18 +198,10 @@ CopyResult<> TableComparison::repair(CopyClients& clients, Suspects batch) {
   return {};
 }
 
-// Each side deletes expired items in its own time, which on DynamoDB may be days. Times over five years ago never expire.
+// Each side deletes expired items in its own time, which on DynamoDB may be days.
 bool TableComparison::has_expired(const std::string& item) const {
-  constexpr double kFiveYears = 5 * 365 * 86'400.0;
   const std::string attribute = table_.source.time_to_live.value_or("");
-  if (attribute.empty() || attribute != table_.target->time_to_live) return false;
-  thread_local api::json::Parser parser;
-  const auto parsed = parser.parse(item);
-  const auto value = parsed ? api::json::member(*parsed, attribute) : std::nullopt;
-  if (!value) return false;
-  const double age =
-      os::system_clock_seconds() - model::to_number<double>(api::json::text_field(*value, "N").value_or("")).value_or(0);
-  return age >= 0 && age < kFiveYears;
+  return attribute == table_.target->time_to_live && has_item_expired(item, attribute);
 }
 
 std::string TableComparison::summary() const {

@@ -18,6 +18,9 @@
 
 namespace stator::cli {
 
+// `attribute` is that of the time to live; empty if it is off.
+bool has_item_expired(const std::string& item, const std::string& attribute);
+
 class TableComparison {
  public:
   struct Services {
