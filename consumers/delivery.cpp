@@ -17,6 +17,7 @@
 
 #include "consumers/kinesis_delivery.h"
 #include "consumers/lambda_event.h"
+#include "net/client/kept_connections.h"
 #include "os/descriptor.h"
 #include "os/shell.h"
 
@@ -141,9 +142,8 @@ Delivery run(const Recipient& recipient, const std::string& event,
 model::Result<net::HttpReply, std::string> call_webhook(const Recipient& recipient, const net::HttpEndpoint& webhook,
                                                         const std::string& event, const std::stop_token& abort) {
   if (recipient.post) return recipient.post(webhook, event, recipient.timeout, abort);
-  net::HttpClient client(webhook, {}, kSaidBytesMax);
-  const std::stop_callback ends(abort, [&client] { client.cancel(); });
-  return client.post({{"content-type", "application/json"}, {"user-agent", "stator"}}, event, recipient.timeout);
+  const net::HttpClient::Headers headers{{"content-type", "application/json"}, {"user-agent", "stator"}};
+  return net::post_on_kept_connection({webhook, {}, kSaidBytesMax}, headers, event, {recipient.timeout}, abort);
 }
 
 // Whoever may read a group's status sees its problem, and even a host's name can be a secret.

@@ -7,6 +7,7 @@
 
 #include "api/json_fields.h"
 #include "api/service_error.h"
+#include "net/client/kept_connections.h"
 #include "net/client/request_signer.h"
 #include "os/retry.h"
 
@@ -76,11 +77,8 @@ Delivery put_records(const KinesisTarget& target, const std::string& event, cons
   std::vector<bool> sent(records.size());
   const net::RequestSigner signer(std::move(*credentials), target.form.region, "kinesis");
   const KinesisService& service = *target.service;
-  std::optional<net::HttpClient> client;
-  if (!service.post) client.emplace(service.endpoint, service.ca_file, kAnswerBytesMax);
-  const std::stop_callback ends(abort, [&client] {
-    if (client) client->cancel();
-  });
+  const net::PostDestination destination{service.endpoint, service.ca_file, kAnswerBytesMax};
+  const net::PostTimeout timeout{.duration = kSilenceMax, .restarts_with_progress = true};
   const auto until = Clock::now() + kEventTime;
   os::Retry retry({kKinesisDeliveryFirstPause, kPauseMax}, abort);
   auto call = next_call(records, sent);
@@ -91,8 +89,8 @@ Delivery put_records(const KinesisTarget& target, const std::string& event, cons
         {.path = service.endpoint.path,
          .headers = {{"content-type", "application/x-amz-json-1.1"}, {"x-amz-target", "Kinesis_20131202.PutRecords"}}},
         request);
-    const auto reply = client ? client->send("POST", service.endpoint.path, headers, request, kSilenceMax)
-                              : service.post(service.endpoint, request, kSilenceMax, abort);
+    const auto reply = service.post ? service.post(service.endpoint, request, kSilenceMax, abort)
+                                    : net::post_on_kept_connection(destination, headers, request, timeout, abort);
     if (!reply || reply->status != kSuccess) {
       const auto error = reply ? api::read_service_error(reply->body) : std::nullopt;
       delivery.problem =

@@ -13,19 +13,6 @@ using Clock = std::chrono::steady_clock;
 constexpr uint16_t kHttpPort = 80;
 constexpr uint16_t kHttpsPort = 443;
 
-// `deadline()`: of the step that begins now.
-template <class Deadline>
-model::Result<HttpReply, std::string> await_reply(HttpTransfer& transfer, const Deadline& deadline) {
-  while (transfer.running()) transfer.advance(deadline());
-  if (transfer.fault() != HttpFault::kNone) {
-    return Failed(transfer.endpoint().host_header() + (transfer.connected() ? " gives no answer: " : " cannot be reached: ") +
-                  transfer.cause());
-  }
-  HttpReply reply = std::move(transfer.reply());
-  reply.etag = reply.header("etag").value_or("");
-  return reply;
-}
-
 }  // namespace
 
 std::optional<std::string_view> HttpReply::header(std::string_view name) const {
@@ -92,20 +79,20 @@ model::Result<HttpReply, std::string> HttpClient::post(const Headers& headers, s
                                                        std::chrono::milliseconds timeout) {
   const auto deadline = Clock::now() + timeout;
   transfer_->start("POST", endpoint().path, headers, body, deadline);
-  return await_reply(*transfer_, [deadline] { return deadline; });
+  return transfer_->await_reply([deadline] { return deadline; });
 }
 
 model::Result<HttpReply, std::string> HttpClient::get(const Headers& headers, std::chrono::milliseconds timeout) {
   const auto deadline = Clock::now() + timeout;
   transfer_->start("GET", endpoint().path, headers, {}, deadline);
-  return await_reply(*transfer_, [deadline] { return deadline; });
+  return transfer_->await_reply([deadline] { return deadline; });
 }
 
 model::Result<HttpReply, std::string> HttpClient::send(const std::string& method, const std::string& target,
                                                        const Headers& headers, std::string_view body,
                                                        std::chrono::milliseconds silence_max) {
   transfer_->start(method, target, headers, body, Clock::now() + silence_max);
-  return await_reply(*transfer_, [&] { return Clock::now() + silence_max; });
+  return transfer_->await_reply([&] { return Clock::now() + silence_max; });
 }
 
 }  // namespace stator::net

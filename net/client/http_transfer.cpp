@@ -4,7 +4,9 @@
 #include <fcntl.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <openssl/x509.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,7 +17,7 @@
 #include "api/json.h"
 #include "model/digest.h"
 #include "model/text.h"
-#include "net/client/system_authorities.h"
+#include "net/client/trusted_authorities.h"
 #include "net/socket/abort_on_close.h"
 
 namespace stator::net {
@@ -111,16 +113,37 @@ model::Result<void, std::string> HttpTransfer::set_trust() {
     set(CURLOPT_SSL_VERIFYHOST, 0L);
     set(CURLOPT_CAINFO, kNoPath);
     set(CURLOPT_CAPATH, kNoPath);
-  } else if (!trust_.ca_file.empty()) {
-    set(CURLOPT_CAINFO, trust_.ca_file.c_str());
-    set(CURLOPT_CAPATH, kNoPath);
+  } else if (curl_->shares_openssl) {
+    set(CURLOPT_SSL_CTX_FUNCTION, &on_tls_context);
+    set(CURLOPT_SSL_CTX_DATA, this);
+    set(CURLOPT_CAINFO, kNoPath);
+    set(CURLOPT_CAPATH, "/dev/null");  // with neither path, some builds of libcurl would parse the default bundle in vain
   } else {
     // libcurl's own defaults ignore SSL_CERT_FILE and SSL_CERT_DIR.
-    const SystemAuthorities system = find_system_authorities();
-    set(CURLOPT_CAINFO, system.file.empty() ? kNoPath : system.file.c_str());
-    set(CURLOPT_CAPATH, system.folder.empty() ? kNoPath : system.folder.c_str());
+    set(CURLOPT_CAINFO, authorities_->file.empty() ? kNoPath : authorities_->file.c_str());
+    set(CURLOPT_CAPATH, authorities_->folder.empty() ? kNoPath : authorities_->folder.c_str());
   }
   return {};
+}
+
+// Neither a connection nor a TLS session may outlive the authorities that vouched for it. Returns false after a failure.
+bool HttpTransfer::renew_authorities() {
+  if (!endpoint_.tls || !trust_.certificate.empty()) return true;
+  auto current = find_trusted_authorities(trust_.ca_file);
+  if (!current) {
+    fail(std::move(current).error());
+    fault_ = HttpFault::kUntrusted;
+    return false;
+  }
+  if (*current != authorities_) close();
+  authorities_ = std::move(*current);
+  return true;
+}
+
+bool HttpTransfer::has_idle_connection() const {
+  if (sockets_.empty()) return false;
+  pollfd socket{sockets_.back(), POLLIN, 0};
+  return ::poll(&socket, 1, 0) == 0;
 }
 
 void HttpTransfer::add_header(const std::string& line) {
@@ -155,15 +178,18 @@ bool HttpTransfer::open_checked_connection(TimePoint deadline) {
 
 void HttpTransfer::start_request(const std::string& method, const std::string& target, const HttpClient::Headers& headers,
                                  std::string_view body) {
-  if (running_) close();
-  repeatable_ = method != "POST";
-  has_head_ = false;
+  // libcurl 7.88 takes a connection for alive if the server sent something before it closed it, as TLS requires.
+  if (running_ || (!sockets_.empty() && !has_idle_connection())) close();
+  repeatable_ = method != "POST" || repeats_posts_;
   requests_sent_ = 0;
   bytes_received_ = 0;
   reply_ = {};
   fault_ = HttpFault::kNone;
   cause_.clear();
   curl_error_[0] = '\0';
+  const bool has_authorities = renew_authorities();
+  has_head_ = false;  // only now, since on_close_socket() needs that of the last request
+  if (!has_authorities) return;
   const auto is_broken = [](const auto& header) { return breaks_a_line(header.first) || breaks_a_line(header.second); };
   if (breaks_a_line(target) || std::ranges::any_of(headers, is_broken)) return fail("the path or a header has a line break");
   if (easy_ == nullptr) {
@@ -180,7 +206,7 @@ void HttpTransfer::start_request(const std::string& method, const std::string& t
   // in a connection reset.
   add_header("Accept:");
   add_header("Content-Type:");
-  if (!repeatable_) add_header("Expect:");
+  if (method == "POST") add_header("Expect:");
   set(CURLOPT_HTTPHEADER, request_headers_);
   set(CURLOPT_HTTPGET, 1L);
   if (method == "POST" || method == "PUT" || !body.empty()) {
@@ -219,6 +245,15 @@ void HttpTransfer::advance(TimePoint deadline) {
     if (curl_->multi_poll(multi_, nullptr, 0, static_cast<int>(std::min<int64_t>(left, 1'000)), nullptr) != CURLM_OK)
       return fail("libcurl failed");
   }
+}
+
+model::Result<HttpReply, std::string> HttpTransfer::await_reply(const std::function<TimePoint()>& deadline) {
+  while (running_) advance(deadline());
+  if (fault_ != HttpFault::kNone)
+    return model::Failure(endpoint_.host_header() + (connected() ? " gives no answer: " : " cannot be reached: ") + cause_);
+  HttpReply reply = std::move(reply_);
+  reply.etag = reply.header("etag").value_or("");
+  return reply;
 }
 
 void HttpTransfer::finish(CURLcode result) {
@@ -271,6 +306,7 @@ void HttpTransfer::close() {
   curl_->slist_free_all(std::exchange(request_headers_, nullptr));
   const os::MutexLock lock(mutex_);
   if (multi_ != nullptr) curl_->multi_cleanup(std::exchange(multi_, nullptr));
+  sockets_.clear();
 }
 
 void HttpTransfer::cancel() {
@@ -284,6 +320,7 @@ int HttpTransfer::on_new_socket(void* transfer, curl_socket_t socket, curlsockty
   set_abort_on_close(socket, true);
   ::fcntl(socket, F_SETFD, FD_CLOEXEC);  // a child process would keep the socket open, and its request alive
   auto& self = *static_cast<HttpTransfer*>(transfer);
+  self.sockets_.push_back(socket);
   if (!self.endpoint_.check || self.is_check_) return CURL_SOCKOPT_OK;
   self.cause_ = "the connection was closed";
   return CURL_SOCKOPT_ERROR;
@@ -291,8 +328,16 @@ int HttpTransfer::on_new_socket(void* transfer, curl_socket_t socket, curlsockty
 
 // After a response there is no request to withdraw, and many servers log a reset as an error.
 int HttpTransfer::on_close_socket(void* transfer, curl_socket_t socket) {
-  if (static_cast<HttpTransfer*>(transfer)->has_head_) set_abort_on_close(socket, false);
+  auto& self = *static_cast<HttpTransfer*>(transfer);
+  if (self.has_head_) set_abort_on_close(socket, false);
+  std::erase(self.sockets_, socket);
   return ::close(socket);
+}
+
+// libcurl adds to the context's ordinary store, so the shared one is set as a separate store for verification.
+CURLcode HttpTransfer::on_tls_context(CURL*, void* context, void* transfer) {
+  X509_STORE* const store = static_cast<HttpTransfer*>(transfer)->authorities_->store.get();
+  return SSL_CTX_set1_verify_cert_store(static_cast<SSL_CTX*>(context), store) == 1 ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
 // If a reused connection dies before the reply, libcurl sends the request again. The server may have carried it out.

@@ -7,14 +7,19 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "net/client/http_client.h"
 #include "net/client/libcurl.h"
 #include "os/mutex.h"
 
 namespace stator::net {
+
+struct TrustedAuthorities;
 
 class HttpTransfer {
  public:
@@ -30,6 +35,12 @@ class HttpTransfer {
              TimePoint deadline);
   // Returns once the transfer has moved or ended. If it does neither before `deadline`, it fails.
   void advance(TimePoint deadline);
+  // Advances to the end. `deadline` returns that of the step which begins now. The error names the server.
+  model::Result<HttpReply, std::string> await_reply(const std::function<TimePoint()>& deadline);
+  // From now on a POST, like other requests, is sent again if a reused connection dies before the reply has begun.
+  void allow_repeated_posts() { repeats_posts_ = true; }
+  // Whether the last request has left a connection, and the server has not closed it since. REQUIRES: !running().
+  bool has_idle_connection() const;
   // The running transfer fails, and so do all later ones. Any thread.
   void cancel();
 
@@ -49,6 +60,7 @@ class HttpTransfer {
   static int on_connected(void* transfer, char*, char*, int, int);
   static int on_new_socket(void* transfer, curl_socket_t socket, curlsocktype);
   static int on_close_socket(void* transfer, curl_socket_t socket);
+  static CURLcode on_tls_context(CURL*, void* context, void* transfer);
 
   template <class Value>
   void set(CURLoption option, Value value) {
@@ -56,6 +68,7 @@ class HttpTransfer {
   }
   model::Result<void, std::string> open();
   model::Result<void, std::string> set_trust();
+  bool renew_authorities();
   bool open_checked_connection(TimePoint deadline);
   void start_request(const std::string& method, const std::string& target, const HttpClient::Headers& headers,
                      std::string_view body);
@@ -77,6 +90,9 @@ class HttpTransfer {
   std::array<char, CURL_ERROR_SIZE> curl_error_{};
   std::atomic<bool> cancelled_{false};
   bool options_accepted_ = true;
+  bool repeats_posts_ = false;
+  std::shared_ptr<const TrustedAuthorities> authorities_;  // with which the handles were made
+  std::vector<curl_socket_t> sockets_;                     // that libcurl has open
 
   // Of the current request.
   bool running_ = false;

@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 
 #include <optional>
+#include <string_view>
 #include <type_traits>
 
 #include "os/mutex.h"
@@ -26,6 +27,8 @@ model::Result<const Libcurl*, std::string> load_libcurl() {
   Libcurl curl{};
   decltype(&curl_global_init) global_init = nullptr;
   find(global_init, "curl_global_init");
+  decltype(&curl_version_info) version_info = nullptr;
+  find(version_info, "curl_version_info");
   find(curl.easy_init, "curl_easy_init");
   find(curl.easy_cleanup, "curl_easy_cleanup");
   find(curl.easy_setopt, "curl_easy_setopt");
@@ -43,6 +46,10 @@ model::Result<const Libcurl*, std::string> load_libcurl() {
   find(curl.slist_free_all, "curl_slist_free_all");
   if (!complete) return model::Failure(std::string("libcurl is too old; install 7.88 or later"));
   if (global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return model::Failure(std::string("libcurl cannot be initialized"));
+  const char* const tls_library = version_info(CURLVERSION_NOW)->ssl_version;
+  void* const own_openssl = ::dlsym(RTLD_DEFAULT, "SSL_CTX_new");
+  curl.shares_openssl = tls_library != nullptr && std::string_view(tls_library).starts_with("OpenSSL/") &&
+                        own_openssl != nullptr && own_openssl == ::dlsym(library, "SSL_CTX_new");
   return &loaded.emplace(curl);
 }
 

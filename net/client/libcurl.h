@@ -26,6 +26,7 @@ struct Libcurl {
   decltype(&curl_multi_info_read) multi_info_read;
   decltype(&curl_slist_append) slist_append;
   decltype(&curl_slist_free_all) slist_free_all;
+  bool shares_openssl;  // it uses the same copy of OpenSSL as this program, so the two can exchange objects
 };
 
 // The library stays loaded. A failure is not remembered: the process may only have been out of file descriptors.
