@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import time
 
 import pytest
 from harness import commands, tables
@@ -143,6 +144,11 @@ def test_only_a_switch_keeps_a_copy_from_resuming(copy, absent):
     resume(other)
 
     if absent is not None:
+        # Such a file shows that the tables were followed together only once it has progress from that time.
+        now_ms = time.time() * 1000
+        copy.follow(other)
+        copy.wait_for(lambda: all(table["current_at_ms"] > now_ms for table in json.loads(copy.state_file.read_text())["tables"]))
+        copy.kill()
         as_earlier_release(copy, *absent)
     follow_only(copy, other)
     copy_once(copy)
