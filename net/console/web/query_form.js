@@ -25,6 +25,9 @@ function keyInput(type, value = "") {
   return input;
 }
 
+/** A text field drops line breaks, so a key counts as given until it is edited. @param {HTMLInputElement} input */
+const keyOf = (input, given = "") => (input.value === given.replace(/[\r\n]/g, "") ? given : input.value);
+
 /** The inputs for one attribute of a key. @param {Table} description @param {KeyPart} part @param {KeyCondition} [initial] */
 function keyInputs(description, { AttributeName: name, KeyType }, initial) {
   const type = typeOf(description, name);
@@ -41,7 +44,12 @@ function keyInputs(description, { AttributeName: name, KeyType }, initial) {
       KeyType === "RANGE"
         ? [field(`Sort key ${name}`, operator), field(`Value of ${name}`, value), upperField]
         : [field(`Partition key ${name}`, value)],
-    read: () => ({ name, operator: operator.value, value: value.value, upper: upperField.hidden ? "" : upper.value }),
+    read: () => ({
+      name,
+      operator: operator.value,
+      value: keyOf(value, initial?.value),
+      upper: upperField.hidden ? "" : keyOf(upper, initial?.upper),
+    }),
   };
 }
 

@@ -87,6 +87,7 @@ export function statementEditor(name, keys) {
     try {
       /** @type {Page} */
       const { Items: items = [] } = await call("ExecuteStatement", { Statement: statement });
+      if (editor.value === statement) editor.removeAttribute("data-unsaved");
       results.replace(empty(OUTCOMES.get(verbOf(statement)) ?? "Done"), items.length > 0 && draw(items));
     } catch (error) {
       results.replace(failure(error));
