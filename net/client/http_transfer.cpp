@@ -2,11 +2,14 @@
 #include "net/client/http_transfer.h"
 
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <poll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -292,7 +295,7 @@ void HttpTransfer::finish(CURLcode result) {
   fault_ = HttpFault::kUntrusted;
 }
 
-// The next request starts with new handles, and so reads the certificate files again.
+// The next request starts with new handles, and so with a new connection.
 void HttpTransfer::fail(std::string cause) {
   fault_ = connected() ? HttpFault::kNoReply : HttpFault::kUnreachable;
   close();
@@ -370,6 +373,12 @@ size_t HttpTransfer::on_header(char* bytes, size_t, size_t size, void* transfer)
     self.has_head_ = status >= 200;
   } else if (line.starts_with("HTTP/")) {
     self.reply_.headers.clear();
+    // A server with Nagle's algorithm holds the body back until the head is acknowledged, which a reused connection delays by
+    // 40 ms. Only the connections of kept_connections.h, which lead to arbitrary servers, pay for the extra packet.
+    if (self.repeats_posts_ && !self.sockets_.empty()) {
+      const int on = 1;
+      ::setsockopt(self.sockets_.back(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
+    }
   } else if (const size_t colon = line.find(':'); colon != line.npos) {
     const size_t value = std::min(line.find_first_not_of(" \t", colon + 1), line.size());
     self.reply_.headers.emplace_back(line.substr(0, colon), line.substr(value));

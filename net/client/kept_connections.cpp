@@ -24,6 +24,14 @@ constexpr std::chrono::seconds kKeptConnectionAgeMax{60};  // a name may have mo
 constexpr std::chrono::milliseconds kBlockedCallSuspicion{500};
 constexpr std::chrono::milliseconds kKeptConnectionSweepInterval{100};
 
+// A server that has not read the last request's body takes it for the start of the next request, and refuses that.
+bool may_follow_unread_body(int status) {
+  constexpr int kBadRequest = 400;
+  constexpr int kUriTooLong = 414;
+  constexpr int kNotImplemented = 501;
+  return status == kBadRequest || status == kUriTooLong || status == kNotImplemented;
+}
+
 class KeptConnectionPool {
  public:
   using Clock = std::chrono::steady_clock;
@@ -45,11 +53,11 @@ class KeptConnectionPool {
   KeptConnectionPool() { OPENSSL_init_ssl(0, nullptr); }
 
   // The caller may use the connection's transfer until it gives it back.
-  Connections::iterator take(const PostDestination& destination) {
+  Connections::iterator take(const PostDestination& destination, bool may_reuse) {
     const os::MutexLock lock(mutex_);
     const auto kept =
         std::ranges::find_if(idle_, [&](const Connection& one) { return key_of(one.destination) == key_of(destination); });
-    if (kept == idle_.end()) return busy_.emplace(busy_.end(), destination, Clock::now());
+    if (!may_reuse || kept == idle_.end()) return busy_.emplace(busy_.end(), destination, Clock::now());
     kept->since = Clock::now();
     kept->is_new = !kept->transfer.has_idle_connection();
     busy_.splice(busy_.end(), idle_, kept);
@@ -110,15 +118,21 @@ model::Result<HttpReply, std::string> post_on_kept_connection(const PostDestinat
                                                               PostTimeout timeout, const std::stop_token& abort) {
   using Clock = KeptConnectionPool::Clock;
   static KeptConnectionPool pool;
-  const auto connection = pool.take(destination);
-  auto reply = [&, &transfer = connection->transfer] {
-    const std::stop_callback cancel(abort, [&transfer] { transfer.cancel(); });
-    const Clock::time_point deadline = Clock::now() + timeout.duration;
-    transfer.start("POST", destination.endpoint.path, headers, body, deadline);
-    return transfer.await_reply([&] { return timeout.restarts_with_progress ? Clock::now() + timeout.duration : deadline; });
-  }();
-  pool.give_back(connection, reply.ok() && !abort.stop_requested());  // a cancelled transfer stays so
-  return reply;
+  const Clock::time_point deadline = Clock::now() + timeout.duration;
+  for (bool may_reuse = true;; may_reuse = false) {
+    const auto connection = pool.take(destination, may_reuse);
+    auto reply = [&, &transfer = connection->transfer] {
+      const std::stop_callback cancel(abort, [&transfer] { transfer.cancel(); });
+      const auto step_deadline = [&] { return timeout.restarts_with_progress ? Clock::now() + timeout.duration : deadline; };
+      transfer.start("POST", destination.endpoint.path, headers, body, step_deadline());
+      return transfer.await_reply(step_deadline);
+    }();
+    const bool repeats = !connection->is_new && reply.ok() && may_follow_unread_body(reply->status);
+    // Without TLS a new connection costs next to nothing, and simple servers cope badly with kept ones. A transfer that has
+    // been cancelled stays so.
+    pool.give_back(connection, destination.endpoint.tls && reply.ok() && !repeats && !abort.stop_requested());
+    if (!repeats) return reply;
+  }
 }
 
 }  // namespace stator::net

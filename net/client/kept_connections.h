@@ -1,4 +1,4 @@
-// POST requests on connections that the process keeps from call to call, for callers that have no HttpClient of their own.
+// POST requests for callers that have no HttpClient of their own. The process keeps HTTPS connections from call to call.
 // Blocking; any thread.
 #pragma once
 
@@ -25,7 +25,7 @@ struct PostTimeout {
 };
 
 // As HttpClient::post(), but fails soon after `abort` is requested. The server may close a kept connection just as the request
-// arrives, so the request is then sent again on a new one. REQUIRES: the server tolerates duplicates.
+// arrives, or misread the request. It is then sent again on a new one. REQUIRES: the server tolerates duplicates.
 model::Result<HttpReply, std::string> post_on_kept_connection(const PostDestination& destination,
                                                               const HttpClient::Headers& headers, std::string_view body,
                                                               PostTimeout timeout, const std::stop_token& abort);

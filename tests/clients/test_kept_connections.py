@@ -1,4 +1,4 @@
-"""Calls of webhooks and Kinesis keep their connections, and notice closed ones and a renewed bundle of certificates."""
+"""HTTPS calls of webhooks and Kinesis keep their connections, and notice closed ones and a renewed bundle of certificates."""
 
 import contextlib
 import http.server
@@ -32,6 +32,7 @@ class Receiver:
     def __init__(self, certs=None, server_class=MockHttpServer):
         self.calls, self.open, self.refused_handshakes = [], set(), 0
         self.before_response, self.closes_after_response = lambda: True, False
+        self.reads_body = True
         receiver, numbers = self, itertools.count()
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         if certs:
@@ -41,7 +42,7 @@ class Receiver:
             protocol_version = "HTTP/1.1"
 
             def do_POST(self):
-                records = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["Records"]
+                records = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["Records"] if receiver.reads_body else []
                 self.close_connection = True
                 if not receiver.before_response():
                     return
@@ -147,6 +148,21 @@ def test_a_connection_that_the_receiver_closes_costs_no_attempt(site):
     site.deliver()
 
 
+def test_a_receiver_that_does_not_read_the_body_costs_no_attempt(site):
+    site.receiver.reads_body = False
+    site.add_trigger("once", "--retries", "0")
+    for _ in range(4):
+        site.deliver()
+
+
+def test_plain_http_connections_are_not_kept(request, own_server, tmp_path, certs):
+    site = Site(request, own_server, tmp_path, certs, Receiver())
+    site.add_trigger("hook")
+    for _ in range(3):
+        site.deliver()
+    assert len({call.connection for call in site.receiver.calls}) == 3
+
+
 def test_a_renewed_bundle_takes_effect_at_the_next_call(site, certs, tmp_path):
     site.add_trigger("hook")
     site.deliver()
@@ -160,7 +176,7 @@ def test_a_renewed_bundle_takes_effect_at_the_next_call(site, certs, tmp_path):
 
 
 def test_a_receiver_that_serves_one_connection_at_a_time_gets_all_events(request, own_server, tmp_path, certs):
-    site = Site(request, own_server, tmp_path, certs, Receiver(server_class=http.server.HTTPServer))
+    site = Site(request, own_server, tmp_path, certs, Receiver(certs, http.server.HTTPServer))
     site.add_trigger("first")
     site.add_trigger("second")
 
