@@ -139,11 +139,11 @@ CopyResult<> CopyRun::check_target_kept_writes(const CopiedTable& table, CopyPro
   const auto rewound = is_copy_target_rewound(table, plan, {clients_, state_, writers_, pacer_});
   if (!rewound) return model::Failure(rewound.error());
   if (!*rewound) return {};
-  const std::string cause =
-      "the target has lost the last changes that were copied, as if it had been put back to an earlier state";
+  const std::string cause = "the target differs from what was last copied";
   if (!command_.force) {
-    return model::Failure(cause + ": run --repair and then resume, or delete the table at the target to start over. " +
-                          "Nothing was written; if these items were changed on purpose, add --force");
+    return model::Failure(cause + ". If your application already writes to the target, neither copy nor repair. " +
+                          "If the target was put back to an earlier state, run --verify, then --repair, and resume. " +
+                          "Nothing was written; to resume in spite of the differences, add --force");
   }
   print_error("warning: overridden by --force: " + table.name + ": " + cause);
   plan.recent = {};

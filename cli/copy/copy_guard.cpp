@@ -74,10 +74,13 @@ CopyResult<> CopyGuard::check_history(const CopiedTable& table, const CopyProgre
   }
   if (saved.source != source)
     return model::Failure(std::string("the source is not the table with which this copy began: check --from") + kCopyAgainAdvice);
-  if (!saved.is_switched_over()) return {};
+  // Tables may also be moved one after another, which looks like a pause. A repair would then delete the application's items.
+  const bool was_left_out = saved.paused && !saved.stream.empty() && saved.is_scanned();
+  if (!(command_.repair ? was_left_out : saved.is_switched_over())) return {};
   // Even resuming is unsafe: items may have expired at the source, or it may have been emptied.
   return model::Failure(command_.state_file + " shows that the copy went on without this table, as it does after a switch" +
-                        ", so the target may have newer items than the source: leave the table out");
+                        ", so the target may have newer items than the source: leave the table out" +
+                        ", or add --force once if it was only paused");
 }
 
 CopyResult<> CopyGuard::check(const CopyState& state) {

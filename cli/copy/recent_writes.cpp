@@ -27,10 +27,10 @@ std::string digest_of_written(std::string_view item) {
   return item.empty() ? "" : model::hex_of(model::view_of(model::sha256({item}))).substr(0, kDigits);
 }
 
-WrittenPage::WrittenPage(const std::vector<BatchWriter::Entry>& page) {
+WrittenPage::WrittenPage(const std::vector<client::BatchWriter::Entry>& page) {
   RecentWriteQuota quota;
   keys.reserve(page.size());
-  for (const BatchWriter::Entry& entry : page) {
+  for (const client::BatchWriter::Entry& entry : page) {
     keys.push_back(std::hash<std::string>()(entry.key));
     if (quota.take(entry.item.empty())) sample.push_back({entry.key, digest_of_written(entry.item)});
   }
@@ -49,11 +49,12 @@ void RecentWrites::add(const WrittenPage& page) {
 }
 
 bool RecentWrites::shows_rewind(const ChangedWrites& changed) const {
+  const size_t lost_min = std::min<size_t>(2, writes.size());  // a single item is more likely to have been edited
   size_t lost = 0, in_place = 0;
   for (const RecentWrite& write : writes) {
     const auto found = changed.find(write.key);
     if (found == changed.end() && !write.digest.empty()) ++in_place;
-    if (found != changed.end() && !found->second.explained && ++lost >= in_place) return true;
+    if (found != changed.end() && !found->second.explained && ++lost >= std::max(in_place, lost_min)) return true;
   }
   return false;
 }

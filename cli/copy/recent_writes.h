@@ -28,7 +28,7 @@ std::string digest_of_written(std::string_view item);
 
 // What RecentWrites needs to know of a page.
 struct WrittenPage {
-  explicit WrittenPage(const std::vector<BatchWriter::Entry>& page);
+  explicit WrittenPage(const std::vector<client::BatchWriter::Entry>& page);
 
   std::vector<RecentWrite> sample;
   std::vector<size_t> keys;  // the sorted hashes of all its keys; a collision only shortens the list of writes

@@ -159,6 +159,16 @@ def test_only_a_switch_keeps_a_copy_from_resuming(copy, absent):
         assert "after a switch" in copy.run("--repair", code=1)
 
 
+def test_a_table_that_was_moved_before_another_is_not_repaired(copy):
+    follow_only(copy, copy.table)
+    tables.put_many(copy.new, copy.table, [{"pk": {"S": "live"}}])
+    follow_only(copy, tables.create(copy.old, StreamSpecification=STREAM))
+    assert "add --force once if it was only paused" in copy.run("--repair", code=1)
+    assert "live" in contents(copy.new, copy.table)
+    copy.run("--repair", "--force")
+    assert copy.is_equal()
+
+
 def lose_machine(copy):
     copy.state_file.unlink()
     return copy_elsewhere(copy)

@@ -11,7 +11,7 @@ from harness.table_copy import Copy, contents, numbered, server_pair
 
 pytestmark = pytest.mark.no_round_trip
 
-LOST = "the target has lost the last changes that were copied"
+LOST = "differs from what was last copied. If your application already writes to the target, neither copy nor repair"
 
 
 @pytest.fixture(scope="module")
@@ -41,7 +41,7 @@ def test_a_target_whose_folder_was_put_back_needs_a_repair(request, tmp_path, ow
     target.stop()
     shutil.copytree(tmp_path / "data", tmp_path / "earlier")
     target.start()
-    apply(copy, numbered(1, 1))
+    apply(copy, numbered(2, 1))
     target.stop()
     target.data_dir = tmp_path / "earlier"
     target.start()
@@ -77,12 +77,13 @@ def test_a_later_value_is_told_from_an_earlier_one_although_the_source_has_moved
     copy.follow()
 
 
-def test_a_lost_deletion_is_noticed(copy):
+def test_two_lost_deletions_are_noticed(copy):
     copy.follow()
     copy.delete("k0")
+    copy.delete("k1")
     copy.catch_up()
     copy.stop()
-    tables.put_many(copy.new, copy.table, numbered(1))
+    tables.put_many(copy.new, copy.table, numbered(2))
     assert LOST in copy.run("--follow", code=1)
 
 
@@ -102,11 +103,12 @@ def test_an_unfinished_scan_notices_it_too(copy):
 def test_neither_an_edit_nor_an_expiry_at_the_target_stops_a_copy(copy):
     copy.old.update_time_to_live(TableName=copy.table, TimeToLiveSpecification={"Enabled": True, "AttributeName": "ttl"})
     expiring = {"pk": {"S": "session"}, "ttl": {"N": str(int(time.time()) + 3600)}}
-    apply(copy, numbered(1, 1), numbered(9, 2)[1:], [expiring])
+    apply(copy, numbered(1, 1), numbered(9, 2)[1:], [expiring, expiring | {"pk": {"S": "other"}}])
     tables.put_many(copy.new, copy.table, numbered(1, 7))
-    copy.new.delete_item(TableName=copy.table, Key={"pk": expiring["pk"]})
-    assert LOST in copy.run("--follow", code=1)  # the source shows that it has not expired
-    copy.put([expiring | {"ttl": {"N": str(int(time.time()) + 7200)}}])  # renewed, so it may have
+    for key in ("session", "other"):
+        copy.new.delete_item(TableName=copy.table, Key={"pk": {"S": key}})
+    assert LOST in copy.run("--follow", code=1)  # the source shows that they have not expired
+    copy.put([expiring | {"ttl": {"N": str(int(time.time()) + 7200)}}])  # renewed, so it may have; one lost item is too few
     copy.follow()
 
 
