@@ -41,6 +41,9 @@ class Receiver:
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
+            def log_message(self, *_):
+                pass
+
             def do_POST(self):
                 records = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["Records"] if receiver.reads_body else []
                 self.close_connection = True
