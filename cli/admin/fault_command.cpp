@@ -94,7 +94,7 @@ void warn_about_other_nodes(const AdminPorts& admin) {
 }  // namespace
 
 int run_fault(const FaultCommand& command) {
-  const auto found = find_admin_ports(command.admin);
+  const auto found = find_database_ports(command.admin);
   if (!found) return print_error("fault: " + found.error());
   const AdminRequest request{command.verb == FaultVerb::kClear ? "/faults/clear" : "/faults", found->token, command.body};
   std::vector<std::string> answers;

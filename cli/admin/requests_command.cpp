@@ -166,7 +166,7 @@ int print_requests_once(const std::vector<ListedRequest>& requests, bool json) {
 }  // namespace
 
 int show_requests(const RequestsCommand& command) {
-  const auto admin = find_admin_ports(command.admin);
+  const auto admin = find_database_ports(command.admin);
   if (!admin) return print_error(admin.error());
   const auto ports = ports_of_all_nodes(*admin);
   if (!ports) return print_error(ports.error());

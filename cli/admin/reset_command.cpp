@@ -34,7 +34,9 @@ int run_reset(const ResetCommand& command) {
   const auto body = parser.parse(*answer);
   const auto tables = body ? api::json::number_field(*body, "tables") : std::nullopt;
   if (!tables) return print_error("reset: the answer of " + chosen.url + " is not that of an admin port");
-  std::printf("the server at %s is reset, and has %s\n", printable(chosen.url).c_str(),
+  const auto key = api::json::text_field(*body, "key");  // only a server with --database-per-key names one
+  const std::string subject = key ? "the database of the access key " + *key : "the server";
+  std::printf("%s at %s is reset, and has %s\n", printable(subject).c_str(), printable(chosen.url).c_str(),
               imports::counted(*tables, "table", "tables").c_str());
   return code;
 }

@@ -217,6 +217,11 @@ model::Result<AdminPorts, std::string> find_reset_target(const AdminFlags& flags
   const auto added =
       flags.url.empty() ? add_named_servers(flags, *settings, named) : add_named_admin_urls(flags.url, settings->trust, named);
   if (!added) return model::Failure(added.error());
+  const auto database = choose_database(flags, *settings);
+  if (!database) return model::Failure(database.error());
+  for (NamedAddress& address : named.addresses) {
+    if (address.port) address.port->database = *database;
+  }
   auto ports = ports_of_one_server(named.addresses, settings->token);
   if (!ports) return model::Failure(std::move(ports).error());
   if (flags.url.empty() && flags.data_dir.empty()) {

@@ -51,7 +51,7 @@ model::Result<Server, Message> choose_server(const ServiceOptions& options, cons
   if (!aws_region.empty() && !settings.credentials_problem.empty()) return no_server(settings.credentials_problem);
   if (!aws_region.empty())
     return no_server("no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give --profile");
-  server.credentials = {"local", "local", ""};  // a server without --auth accepts any
+  server.credentials = {kAccessKeyDefault, kAccessKeyDefault, ""};
   return server;
 }
 

@@ -13,6 +13,9 @@
 
 namespace stator::cli {
 
+// For a user without credentials. A server without --auth accepts any key.
+inline constexpr char kAccessKeyDefault[] = "local";
+
 void use_credentials_of(const AwsSettings& settings, Server& server);
 
 // Knows no data folders: commands call find_server() (cli/cluster/remote/server_search.h). Refuses to call AWS itself without

@@ -83,6 +83,10 @@ model::Result<ServeConfig, Message> read_config(const std::vector<std::string>& 
   if (!config) return config;
   config->prints_json = flags->json;
   config->exits_with_parent = flags->exits_with_parent;
+  config->flags = flags->values;
+  if (!config->database_per_key && (config->separate_regions || config->database_idle_s != 0))
+    return usage_error(std::string(config->separate_regions ? "separate-regions" : "database-idle-timeout") +
+                       " needs database-per-key: give that too, or leave it out");
   if (config->database_per_key && std::ranges::count(arguments, "-sharedDb") != 0)
     return usage_error("database-per-key is the opposite of -sharedDb: leave one of them out");
   if (std::string conflict = config->database_per_key ? database_per_key_conflict(*config) : ""; !conflict.empty())

@@ -26,7 +26,8 @@ void print_per_key_banner(const ServeConfig& config, std::string_view version, c
       "Stator %.*s serves the DynamoDB API, with a database for each access key\n\n"
       "  endpoint   %s\n"
       "  databases  %s/databases (at most %u, in memory)\n\n"
-      "For pytest, vitest and jest:\n  export STATOR_TEST_SERVER=%s\n\n%s",
+      "For pytest, vitest and jest, set this variable for the run that should get this server's tables:\n"
+      "  STATOR_TEST_SERVER=%s pytest\n\n%s",
       static_cast<int>(version.size()), version.data(), endpoint.c_str(), endpoint.c_str(), config.databases_max,
       endpoint.c_str(), kBannerEnd);
 }

@@ -3,9 +3,9 @@
 #include "server/serve/database_per_key.h"
 
 #include <algorithm>
-#include <map>
+#include <atomic>
+#include <future>
 
-#include "api/json.h"
 #include "api/percent_encoding.h"
 #include "monitoring/log.h"
 #include "net/gateway/request_id.h"
@@ -16,7 +16,7 @@
 #include "server/output/terminal.h"
 #include "server/serve/banner.h"
 #include "server/serve/client_traffic.h"
-#include "server/serve/database_relay.h"
+#include "server/serve/database_pool.h"
 #include "server/serve/server_log.h"
 #include "server/serve/server_plan.h"
 #include "server/serve/server_ports.h"
@@ -26,74 +26,49 @@
 namespace stator::server {
 namespace {
 
-constexpr std::string_view kDatabasesPath = "/databases";
-constexpr size_t kDatabaseKeyBytesMax = 128;  // as in IAM
-// Only /hold starts the database of such a key, so a late request cannot leave one behind.
-constexpr std::string_view kHeldKeyPrefix = "held-";
+constexpr char kDatabaseRegionDefault[] = "us-east-1";
 constexpr std::chrono::milliseconds kDatabasePoll{2};
 // A database takes every relayed request for a local one, so the commands of operators are not among these.
 constexpr std::string_view kRelayedAdminPaths[] = {"/reset", "/faults", "/faults/clear", "/requests", "/dev"};
+constexpr std::string_view kNodesPath = "/cluster";  // commands ask for it first
 
 std::string name_the_database(std::string_view path) {
-  return fmt::format("This server has a database for each access key: call /databases/KEY{} on its endpoint", path);
+  return fmt::format("This server has a database for each access key: call /databases/KEY{} on its endpoint",
+                     path == kNodesPath ? "/..." : path);
 }
 
-// The endpoint's path comes first, for programs whose access key is fixed.
-std::string database_key_of(const net::HttpRequest& request) {
+bool is_path_of_commands(std::string_view path) {
+  return path == kNodesPath || std::ranges::count(kRelayedAdminPaths, path) != 0;
+}
+
+// A key in the path comes first, for programs whose access key is fixed.
+DatabaseChoice database_choice_of(const net::HttpRequest& request) {
   const std::string_view target = request.target();
-  if (target.starts_with(kDatabasesPath) && target.substr(kDatabasesPath.size()).starts_with('/')) {
-    const std::string_view rest = target.substr(kDatabasesPath.size() + 1);
-    return api::percent_decoded(rest.substr(0, rest.find_first_of("/?")));
+  DatabaseChoice choice{{}, kDatabaseRegionDefault};
+  if (const auto authorization = request.header("authorization")) {
+    const net::CredentialScope scope = net::credential_scope(*authorization);
+    if (!scope.access_key.empty()) choice = {std::string(scope.access_key), std::string(scope.region)};
+  } else if (const size_t query = target.find('?'); query != std::string_view::npos) {
+    const std::string credential = api::percent_decoded(net::query_parameter(target.substr(query), "X-Amz-Credential"));
+    const std::string as_header = "Credential=" + credential;
+    if (!credential.empty())
+      choice = {credential.substr(0, credential.find('/')), std::string(net::credential_scope(as_header).region)};
   }
-  if (const auto authorization = request.header("authorization"))
-    return std::string(net::credential_scope(*authorization).access_key);
-  const std::string credential =
-      api::percent_decoded(net::query_parameter(target.substr(std::min(target.find('?'), target.size())), "X-Amz-Credential"));
-  return credential.substr(0, credential.find('/'));
+  if (const auto key = request.header(kDatabaseKeyHeader)) choice.key = api::percent_decoded(*key);
+  if (const auto region = request.header(kDatabaseRegionHeader)) choice.region = api::percent_decoded(*region);
+  if (std::string key = database_key_in(target); !key.empty()) choice.key = std::move(key);
+  return choice;
 }
 
 class DatabaseRouter final : public net::HttpHandler {
  public:
-  DatabaseRouter(std::vector<std::string> arguments, size_t databases_max, std::string admin_hint,
-                 std::vector<std::string> own_names)
-      : arguments_(std::move(arguments)),
-        databases_max_(databases_max),
-        admin_hint_(std::move(admin_hint)),
-        own_names_(std::move(own_names)) {}
-
-  // Returns the database of `key`, and starts it if there is none. The empty key does not count toward the limit.
-  model::Result<DatabaseRelay*, std::string> open(const std::string& key, bool to_hold = false) {
-    if (const auto found = databases_.find(key); found != databases_.end()) {
-      // A new one would hide the loss of its data, and its port may be another process's by now.
-      if (found->second->addresses() != nullptr && found->second->process().has_ended())
-        return model::Failure("The database of this access key has ended: see the server's log, and POST /databases/" + key +
-                              "/drop");
-      if (!has_failed_to_start(*found->second)) return found->second.get();
-      drop(key);
-    }
-    if (key.size() > kDatabaseKeyBytesMax || std::ranges::any_of(key, [](char c) { return c <= ' ' || c > '~'; }))
-      return model::Failure(fmt::format("An access key must have at most {} visible ASCII characters", kDatabaseKeyBytesMax));
-    if (key.starts_with(kHeldKeyPrefix) && !to_hold)
-      return model::Failure("This database is stopped: it exists only during a POST /databases/" + key + "/hold");
-    if (!key.empty() && databases_.size() - databases_.count("") >= databases_max_)
-      return model::Failure(
-          fmt::format("This server has reached its limit of {} databases, one for each access key: drop one with "
-                      "POST /databases/KEY/drop, or raise --databases-max",
-                      databases_max_));
-    if (stopping_.size() >= kStoppingMax)
-      return model::Failure(std::string("Too many dropped databases are still stopping: try again"));
-    auto process = DatabaseProcess::start(arguments_);
-    if (!process) return model::Failure("The process of a database cannot be started: " + process.error());
-    if (!key.empty()) spdlog::info("database started key={} pid={}", key, (*process)->pid());
-    return databases_.emplace(key, std::make_unique<DatabaseRelay>(std::move(*process), admin_hint_)).first->second.get();
-  }
+  DatabaseRouter(DatabasePool& pool, std::string instance, std::vector<std::string> own_names)
+      : pool_(pool), instance_(std::move(instance)), own_names_(std::move(own_names)) {}
 
   // Refuses further requests, and tells all databases to stop. Returns whether they have.
   bool close() {
     is_closed_ = true;
-    while (!databases_.empty()) drop(std::string(databases_.begin()->first));
-    tick(0, {});
-    return stopping_.empty();
+    return pool_.close();
   }
 
   void handle(net::Exchange exchange) override {
@@ -108,26 +83,11 @@ class DatabaseRouter final : public net::HttpHandler {
     return database_refusal("The request is malformed, too large or too slow, or the server is overloaded");
   }
 
-  void tick(size_t worker, std::chrono::steady_clock::time_point) override {
-    if (worker != 0) return;  // the side thread
-    std::vector<std::string> unused;
-    for (auto& [key, holder] : holders_) {
-      if (!holder.send("\n")) unused.push_back(key);
-    }
-    for (const auto& [key, database] : databases_) {
-      if (has_failed_to_start(*database)) unused.push_back(key);
-    }
-    for (const std::string& key : unused) drop(key);
-    std::erase_if(stopping_, [](const auto& database) { return database->has_stopped(); });
+  void tick(size_t worker, std::chrono::steady_clock::time_point now) override {
+    if (worker == 0) pool_.sweep(now);  // not on the side thread
   }
 
  private:
-  static constexpr size_t kStoppingMax = 256;
-
-  static bool has_failed_to_start(const DatabaseRelay& database) {
-    return !database.is_starting() && database.addresses() == nullptr;
-  }
-
   void route(net::Exchange exchange) {
     const net::HttpRequest& request = exchange.request();
     const std::string target(request.target());
@@ -135,16 +95,25 @@ class DatabaseRouter final : public net::HttpHandler {
     if (is_closed_) return exchange.respond(net::admin_error(503, "The server is stopping"));
     if (request.method == net::Method::kOther) return exchange.respond(net::admin_error(405, "Use GET or POST"));
     if (!request.header("x-amz-target") && request.method != net::Method::kOptions) {
-      if (path.starts_with(kDatabasesPath))
-        return administer(std::move(exchange), path.substr(kDatabasesPath.size()), target.substr(path.size()));
-      if (std::ranges::count(kRelayedAdminPaths, path) != 0)
+      if (path == net::kInstancePath) return exchange.respond(net::admin_json(200, net::instance_json(instance_)));
+      const bool is_command = is_path_of_commands(path);
+      if (is_command && !request.header(kDatabaseKeyHeader))
         return exchange.respond(net::admin_error(404, name_the_database(path)));
+      if (is_command || path.starts_with(kDatabasesPath)) {
+        if (net::is_cross_origin(request) || net::may_be_dns_rebinding(request, own_names_))
+          return exchange.respond(net::admin_error(403, "Web pages may not call /databases"));
+        const std::string query = target.substr(path.size());
+        if (!is_command) return administer(std::move(exchange), path.substr(kDatabasesPath.size()), query);
+        // Every database is a single node, so the question about nodes needs no new one.
+        const DatabaseChoice choice = path == kNodesPath ? DatabaseChoice() : database_choice_of(request);
+        return relay_to_admin_ports(std::move(exchange), choice, path, query);
+      }
     }
-    const std::string key = request.method == net::Method::kOptions ? std::string() : database_key_of(request);
+    const DatabaseChoice choice = request.method == net::Method::kOptions ? DatabaseChoice() : database_choice_of(request);
     // Browsers send these without asking the server first.
-    if (!databases_.contains(key) && !request.header("x-amz-target") && net::is_cross_origin(request) && !key.empty())
+    if (!request.header("x-amz-target") && net::is_cross_origin(request) && !choice.key.empty() && !pool_.has(choice))
       return exchange.respond(net::admin_error(403, "A web page can start a database only with a request of the API"));
-    const auto database = open(key);
+    const auto database = pool_.open(choice);
     if (!database) return exchange.respond(database_refusal(database.error()));
     (*database)->relay(std::move(exchange));
   }
@@ -152,80 +121,84 @@ class DatabaseRouter final : public net::HttpHandler {
   // `path` is what follows kDatabasesPath.
   void administer(net::Exchange exchange, std::string_view path, const std::string& query) {
     const net::HttpRequest& request = exchange.request();
-    if (net::is_cross_origin(request) || net::may_be_dns_rebinding(request, own_names_))
-      return exchange.respond(net::admin_error(403, "Web pages may not call /databases"));
-    if (path.size() <= 1) return exchange.respond(net::admin_json(200, list()));
-    const size_t key_end = std::min(path.find('/', 1), path.size());
-    const std::string key = api::percent_decoded(path.substr(1, key_end - 1));
-    const std::string action(path.substr(key_end));
+    if (path.size() <= 1) return exchange.respond(net::admin_json(200, pool_.list()));
+    const DatabaseChoice choice{database_key_in(request.target()), database_choice_of(request).region};
+    const std::string_view action = path.substr(std::min(path.find('/', 1), path.size()));
     const bool is_own = request.method == net::Method::kPost && (action == "/drop" || action == "/hold");
     if (path.front() != '/' || (!is_own && std::ranges::count(kRelayedAdminPaths, action) == 0))
-      return exchange.respond(net::admin_error(
-          404, "Below /databases/KEY, POST /reset, /faults, /faults/clear, /hold or /drop, or GET /faults, /requests or /dev"));
-    if (action == "/drop") return exchange.respond(net::admin_json(200, fmt::format(R"({{"dropped":{}}})", drop(key))));
-    const auto database = open(key, action == "/hold");
-    if (!database) return exchange.respond(database_refusal(database.error()));
-    if (action != "/hold") return (*database)->relay(std::move(exchange), action + query);
-    if (holders_.contains(key))
+      return exchange.respond(unknown_action());
+    if (!is_own) return relay_to_admin_ports(std::move(exchange), choice, action, query);
+    if (action == "/drop")
+      return exchange.respond(net::admin_json(200, fmt::format(R"({{"dropped":{}}})", pool_.drop(choice.key))));
+    if (pool_.is_held(choice.key))
       return exchange.respond(net::admin_error(409, "Another client holds this database: choose another access key"));
+    if (const auto database = pool_.open(choice, true); !database) return exchange.respond(database_refusal(database.error()));
     exchange.begin(net::admin_text(200, {}));
-    holders_.emplace(key, std::move(exchange));
+    pool_.hold(choice.key, std::move(exchange));
   }
 
-  // Returns whether there was such a database.
-  bool drop(const std::string& key) {
-    holders_.erase(key);
-    auto database = databases_.extract(key);
-    if (database.empty()) return false;
-    database.mapped()->request_stop();
-    stopping_.push_back(std::move(database.mapped()));
-    if (!key.empty()) spdlog::info("database dropped key={}", key);
-    return true;
+  // Commands get this when they look for the admin port of an endpoint that names a database.
+  net::HttpResponse unknown_action() const {
+    net::HttpResponse response = net::admin_error(
+        404, "Below /databases/KEY, POST /reset, /faults, /faults/clear, /hold or /drop, or GET /faults, /requests or /dev");
+    response.add_header(net::kAdminPortHeader, pool_.admin_hint());
+    response.add_header(kDatabasePerKeyHeader, "1");
+    return response;
   }
 
-  std::string list() const {
-    std::string text;
-    api::json::Writer out(text);
-    out.begin_object().key("databases_max").integer(databases_max_).key("databases").begin_array();
-    for (const auto& [key, database] : databases_) {
-      if (key.empty()) continue;
-      out.begin_object().key("key").string(key).key("pid").integer(database->process().pid());
-      if (const DatabaseAddresses* addresses = database->addresses())
-        out.key("admin_url").string("http://" + addresses->admin.host_header());
-      out.end_object();
+  // A reset covers all regions of the key. Its response tells a command that it was not the whole server's.
+  void relay_to_admin_ports(net::Exchange exchange, const DatabaseChoice& choice, std::string_view path,
+                            const std::string& query) {
+    const bool is_reset = path == "/reset";
+    std::vector<std::string> regions = is_reset ? pool_.regions_of(choice.key) : std::vector<std::string>();
+    if (regions.empty()) regions.push_back(choice.region);
+    const bool shows_key = is_reset && exchange.request().header(kDatabaseKeyHeader);
+    const auto call = std::make_shared<DatabaseAdminCall>(std::move(exchange), std::string(path) + query, regions.size(),
+                                                          shows_key ? choice.key : std::string());
+    for (const std::string& region : regions) {
+      const auto database = pool_.open({choice.key, region});
+      database ? (*database)->relay(call) : call->add_response(database_refusal(database.error()));
     }
-    out.end_array().end_object();
-    return text;
   }
 
-  const std::vector<std::string> arguments_;
-  const size_t databases_max_;
-  const std::string admin_hint_;
+  DatabasePool& pool_;
+  const std::string instance_;
   const std::vector<std::string> own_names_;
-  std::map<std::string, std::unique_ptr<DatabaseRelay>> databases_;
-  std::map<std::string, net::Exchange> holders_;  // a database is dropped when its holder's connection ends
-  std::vector<std::unique_ptr<DatabaseRelay>> stopping_;
   bool is_closed_ = false;
 };
 
-// Clients need no admin port, but the image's health check and `stator stop` do.
-net::AdminRoutes per_key_admin_routes(const std::string& instance, const std::atomic<bool>& ready) {
+// Lets the admin port, which opens first, pass requests to the router.
+struct RouterAccess {
+  std::atomic<bool> ready{false};  // the other fields may be used while it is true
+  net::HttpServer* port = nullptr;
+  DatabaseRouter* router = nullptr;
+};
+
+// Clients need no admin port, but the image's health check and the commands in the server's folder do.
+net::AdminRoutes per_key_admin_routes(const std::string& instance, const RouterAccess& access) {
   const auto anybody = net::AdminCaller::kAnybody;
-  net::AdminRoutes routes{net::get_route("/livez", anybody, [](const auto&) { return net::admin_text(200, "ok\n"); }),
-                          net::get_route("/readyz", anybody,
-                                         [&ready](const auto&) {
-                                           return ready ? net::admin_text(200, "ok\n") : net::admin_text(503, "not ready\n");
-                                         }),
-                          net::get_route(net::kInstancePath, anybody,
-                                         [instance](const auto&) { return net::admin_json(200, net::instance_json(instance)); })};
+  net::AdminRoutes routes{
+      net::get_route("/livez", anybody, [](const auto&) { return net::admin_text(200, "ok\n"); }),
+      net::get_route(
+          "/readyz", anybody,
+          [&access](const auto&) { return access.ready ? net::admin_text(200, "ok\n") : net::admin_text(503, "not ready\n"); }),
+      net::get_route(net::kInstancePath, anybody,
+                     [instance](const auto&) { return net::admin_json(200, net::instance_json(instance)); })};
+  const auto add_route = [&](net::Method method, std::string_view path) {
+    const auto pass_on = [path, &access](net::Exchange exchange) {
+      if (!exchange.request().header(kDatabaseKeyHeader)) return exchange.respond(net::admin_error(409, name_the_database(path)));
+      if (!access.ready) return exchange.respond(net::admin_error(503, "The server is starting or stopping"));
+      access.port->post([router = access.router, moved = std::make_shared<net::Exchange>(std::move(exchange))] {
+        router->handle(std::move(*moved));
+      });
+    };
+    routes.push_back({method, std::string(path), anybody, pass_on});
+  };
   for (const std::string_view path : kRelayedAdminPaths) {
-    const auto refuse = [path](net::Exchange exchange) { exchange.respond(net::admin_error(409, name_the_database(path))); };
-    for (const net::Method method : {net::Method::kGet, net::Method::kPost})
-      routes.push_back({method, std::string(path), anybody, refuse});
+    add_route(net::Method::kGet, path);
+    add_route(net::Method::kPost, path);
   }
-  // Commands ask for the nodes first.
-  routes.push_back(
-      net::get_route("/cluster", anybody, [](const auto&) { return net::admin_error(409, name_the_database("/...")); }));
+  add_route(net::Method::kGet, kNodesPath);
   return routes;
 }
 
@@ -241,41 +214,46 @@ void close_databases(net::HttpServer& port, DatabaseRouter& router) {
 
 }  // namespace
 
-int serve_database_per_key(const ServeConfig& config, std::vector<std::string> arguments, std::string_view version) {
+int serve_database_per_key(ServeConfig config, std::string_view version) {
   block_stop_signals();
   raise_descriptor_limit();
   start_logging(config.log_level);
-  // The databases share the machine and the log.
-  if (config.resources.cores == 0) arguments.emplace_back("--cores=1");
-  if (config.log_level == "info" && config.log_requests != "all") arguments.emplace_back("--log-level=warn");
 
   const std::string instance = std::to_string(os::random<uint64_t>());
   ServerRecord record("");
-  std::atomic<bool> ready{false};
-  const auto admin = start_admin_port(config, per_key_admin_routes(instance, ready), {});
+  RouterAccess access;
+  const auto admin = start_admin_port(config, per_key_admin_routes(instance, access), {});
   if (!admin) return print_error(admin.error());
   const uint16_t admin_port = (*admin)->port();
-  DatabaseRouter router(std::move(arguments), config.databases_max, fmt::format("{} {}", admin_port, instance),
-                        (*admin)->own_names());
-  const auto first = router.open("");
+  DatabasePool pool(config, fmt::format("{} {}", admin_port, instance));
+  const auto first = pool.open({});
   if (!first) return print_error(first.error());
-  while ((*first)->is_starting()) {
+  const DatabaseProcess& sample = (*first)->process();
+  while (sample.is_starting()) {
     if (server_stop_signal_came(kDatabasePoll)) return 0;
   }
-  if ((*first)->addresses() == nullptr) return print_error("the first database did not start");
+  if (sample.addresses() == nullptr) return print_error("the first database did not start");
 
-  ResourcePlan plan = plan_resources(plan_input_of(config));
+  const PlanInput input = plan_input_of(config);
+  if (config.databases_max == 0)
+    config.databases_max = default_databases_max(input.resources.memory_bytes, input.descriptors, sample.private_bytes());
+  pool.set_limit(config.databases_max);
+  ResourcePlan plan = plan_resources(input);
   plan.http_threads = 1;
+  DatabaseRouter router(pool, instance, (*admin)->own_names());
   const auto port = start_api_port(config, plan, router, nullptr, nullptr);
   if (!port) return print_error(port.error());
+  access.port = port->get();
+  access.router = &router;
+  access.ready = true;
   publish_ports(config, (*port)->port(), **admin, instance);
   record.add_addresses(local_url(config, (*port)->port()), local_url(config, admin_port), instance);
-  ready = true;
   warn_of_open_doors(config, false);
   print_banner(config, false, version, (*port)->port(), admin_port);
   wait_for_server_stop([] {});
-  ready = false;
+  access.ready = false;
   close_databases(**port, router);
+  (*admin)->stop();  // before the port that it posts to
   return 0;
 }
 

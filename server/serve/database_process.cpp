@@ -1,4 +1,4 @@
-// The child reads the same flags, variables and file as this process. Flags at the end override what has to differ.
+// The child reads the same variables and file as this process, and gets its flags except for those that have to differ.
 #include "server/serve/database_process.h"
 
 #include <signal.h>
@@ -8,10 +8,17 @@
 
 #include <array>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <utility>
 
 #include "api/json_fields.h"
+#include "model/text.h"
+#include "server/serve/banner.h"
 #include "server/serve/server_record.h"
 
 namespace stator::server {
@@ -34,19 +41,66 @@ int spawn_database(std::vector<std::string> words, int socket, pid_t& pid) {
 
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, socket, STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&files, socket, STDOUT_FILENO);
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) posix_spawn_file_actions_adddup2(&files, socket, stream);
   posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
   const int error = posix_spawn(&pid, binary.c_str(), &files, nullptr, arguments.data(), variables.data());
   posix_spawn_file_actions_destroy(&files);
   return error;
 }
 
+DatabaseProcess::StartResult addresses_in_banner(const std::string& line) {
+  api::json::Parser parser;
+  const auto banner = parser.parse(line);
+  if (!banner) return model::Failure("it printed an invalid banner: " + line);
+  const auto endpoint = net::parse_endpoint(api::json::text_field(*banner, "endpoint").value_or(""));
+  const auto admin = net::parse_endpoint(api::json::text_field(*banner, "admin_url").value_or(""));
+  if (!endpoint || !admin) return model::Failure("it printed an invalid banner: " + line);
+  return DatabaseAddresses{*endpoint, *admin};
+}
+
+// Calls `take` with each line and its newline, until the socket ends. A very long line comes in parts.
+void read_socket_lines(int socket, const std::function<void(const std::string&)>& take) {
+  constexpr size_t kLineBytesMax = 64 * 1024;
+  std::array<char, 4096> buffer{};
+  std::string line;
+  for (ssize_t size = 0; (size = ::read(socket, buffer.data(), buffer.size())) != 0;) {
+    if (size < 0 && errno == EINTR) continue;
+    if (size < 0) break;
+    for (const char next : std::string_view(buffer.data(), static_cast<size_t>(size))) {
+      line += next;
+      if (next == '\n' || line.size() >= kLineBytesMax) take(std::exchange(line, {}));
+    }
+  }
+  if (!line.empty()) take(line + '\n');
+}
+
 }  // namespace
 
+std::vector<std::string> database_arguments(const ServeConfig& config) {
+  std::map<std::string, std::string> flags{{"database-per-key", "false"},
+                                           {"separate-regions", "false"},
+                                           {"database-idle-timeout", "0"},
+                                           {"host", "127.0.0.1"},
+                                           {"port", "0"},
+                                           {"admin-port", "0"},
+                                           {"drain-delay", "0"}};
+  // The databases share the machine and the log.
+  if (config.resources.cores == 0) flags["cores"] = "1";
+  if (config.log_level == "info" && config.log_requests != "all") flags["log-level"] = "warn";
+  if (!config.config_file.empty()) flags["config"] = config.config_file;
+  flags.insert(config.flags.begin(), config.flags.end());  // keeps the values above
+  std::vector<std::string> arguments{"serve", "--output=json", "--exit-with-parent"};
+  for (const auto& [name, value] : flags) {
+    if (value.empty()) {
+      arguments.insert(arguments.end(), {"--" + name, value});  // "--name=" would take the next word
+    } else {
+      arguments.push_back("--" + name + "=" + value);
+    }
+  }
+  return arguments;
+}
+
 model::Result<std::unique_ptr<DatabaseProcess>, std::string> DatabaseProcess::start(std::vector<std::string> arguments) {
-  arguments.insert(arguments.end(), {"--database-per-key=false", "--host=127.0.0.1", "--port=0", "--admin-port=0",
-                                     "--drain-delay=0", "--output=json", "--exit-with-parent"});
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return model::Failure(std::string(std::strerror(errno)));
@@ -55,28 +109,43 @@ model::Result<std::unique_ptr<DatabaseProcess>, std::string> DatabaseProcess::st
   const os::Descriptor of_child(ends[1]);
   if (const int error = spawn_database(std::move(arguments), of_child.get(), process->pid_))
     return model::Failure(std::string(std::strerror(error)));
+  process->reader_ = std::jthread(&DatabaseProcess::read_output, process.get());
   return process;
 }
 
 DatabaseProcess::~DatabaseProcess() {
-  if (has_ended()) return;
-  ::kill(pid_, SIGKILL);
-  ::waitpid(pid_, nullptr, 0);
+  kill();
+  if (pid_ != 0) ::waitpid(pid_, nullptr, 0);
+  ::shutdown(socket_.get(), SHUT_RDWR);  // ends the reader even if a trigger's command still has the other end
 }
 
-std::optional<DatabaseAddresses> DatabaseProcess::await_addresses() {
-  std::string line;
-  for (char next = 0; ::read(socket_.get(), &next, 1) == 1 && next != '\n';) line += next;
-  api::json::Parser parser;
-  const auto banner = parser.parse(line);
-  if (!banner) return std::nullopt;
-  const auto endpoint = net::parse_endpoint(api::json::text_field(*banner, "endpoint").value_or(""));
-  const auto admin = net::parse_endpoint(api::json::text_field(*banner, "admin_url").value_or(""));
-  if (!endpoint || !admin) return std::nullopt;
-  return DatabaseAddresses{*endpoint, *admin};
+void DatabaseProcess::read_output() {
+  constexpr std::string_view kErrorStart = "stator: ";  // see print_error()
+  std::string error = "it was dropped or killed; see the server's log";
+  read_socket_lines(socket_.get(), [&](const std::string& line) {
+    if (line.starts_with(kJsonBannerStart) && is_starting()) return started_.set_value(addresses_in_banner(line));
+    if (line.starts_with(kErrorStart)) error = model::trimmed_end(std::string_view(line).substr(kErrorStart.size()), "\n");
+    std::fwrite(line.data(), 1, line.size(), stderr);
+  });
+  if (is_starting()) started_.set_value(model::Failure(std::move(error)));
 }
 
-void DatabaseProcess::request_stop() { ::shutdown(socket_.get(), SHUT_RDWR); }
+void DatabaseProcess::request_stop() {
+  if (!has_ended()) ::kill(pid_, SIGTERM);
+}
+
+void DatabaseProcess::kill() {
+  if (!has_ended()) ::kill(pid_, SIGKILL);
+}
+
+uint64_t DatabaseProcess::private_bytes() const {
+  std::ifstream status("/proc/" + std::to_string(pid_) + "/status");
+  uint64_t kibibytes = 0;
+  for (std::string word; status >> word;) {
+    if (word == "RssAnon:") status >> kibibytes;
+  }
+  return kibibytes * 1024;
+}
 
 bool DatabaseProcess::has_ended() {
   if (pid_ != 0 && ::waitpid(pid_, nullptr, WNOHANG) != 0) pid_ = 0;

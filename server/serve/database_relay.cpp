@@ -2,11 +2,14 @@
 #include "server/serve/database_relay.h"
 
 #include <algorithm>
+#include <future>
 
 #include "api/error.h"
+#include "api/json_fields.h"
 #include "model/text.h"
 #include "net/client/http_transfer.h"
 #include "net/http/admin_hint.h"
+#include "server/remote/database_choice.h"
 
 namespace stator::server {
 namespace {
@@ -39,6 +42,7 @@ net::HttpResponse relayed_head(const net::HttpReply& reply, const std::string& a
     const std::string name = model::lower_case(given);
     if (is_connection_header(name) || name == "date" || name == "server") continue;
     response.add_header(given, name == net::kAdminPortHeader ? admin_hint : value);
+    if (name == net::kAdminPortHeader) response.add_header(kDatabasePerKeyHeader, "1");
   }
   return response;
 }
@@ -70,30 +74,47 @@ void relay_live_tail(net::HttpTransfer& transfer, net::Exchange exchange) {
   }
 }
 
-void relay_call(net::HttpTransfer& transfer, net::Exchange exchange, const std::string& admin_target,
-                const std::string& admin_hint) {
+net::HttpResponse relayed_response(net::HttpTransfer& transfer, const std::string& admin_hint) {
+  if (transfer.fault() != net::HttpFault::kNone)
+    return database_refusal("The database of this access key was dropped, or does not respond: " + transfer.cause());
+  net::HttpResponse response = relayed_head(transfer.reply(), admin_hint);
+  response.body = std::move(transfer.reply().body);
+  return response;
+}
+
+std::string with_key_field(const std::string& json, const std::string& key) {
+  api::json::Parser parser;
+  const auto object = parser.parse(json);
+  if (!object) return json;
+  std::string text;
+  api::json::Writer out(text);
+  out.begin_object().key("key").string(key);
+  for (const auto field : api::json::object_of(*object)) out.key(field.key).raw(simdjson::minify(field.value));
+  out.end_object();
+  return text;
+}
+
+void relay_admin_call(net::HttpTransfer& transfer, DatabaseAdminCall& call, const std::string& admin_hint) {
+  const auto deadline = std::chrono::steady_clock::now() + kRelayTimeout;
+  transfer.start(call.method(), call.target(), {}, call.body(), deadline);
+  while (transfer.running()) transfer.advance(deadline);
+  call.add_response(relayed_response(transfer, admin_hint));
+}
+
+void relay_api_call(net::HttpTransfer& transfer, net::Exchange exchange, const std::string& admin_hint) {
   const net::HttpRequest& request = exchange.request();
   const char* method = request.method == net::Method::kPost      ? "POST"
                        : request.method == net::Method::kOptions ? "OPTIONS"
                                                                  : "GET";
   const auto deadline = std::chrono::steady_clock::now() + kRelayTimeout;
   const std::string_view body = request.method == net::Method::kPost ? request.body : std::string_view();
-  if (admin_target.empty()) {
-    transfer.start(method, std::string(request.target()), relayed_headers(request), body, deadline);
-  } else {
-    transfer.start(method, admin_target, {}, body, deadline);
-  }
+  transfer.start(method, std::string(request.target()), relayed_headers(request), body, deadline);
   while (transfer.running()) {
     if (transfer.has_head() && transfer.reply().header("content-type").value_or("").starts_with("text/event-stream"))
       return relay_live_tail(transfer, std::move(exchange));
     transfer.advance(deadline);
   }
-  if (transfer.fault() != net::HttpFault::kNone)
-    return exchange.respond(
-        database_refusal("The database of this access key was dropped, or does not respond: " + transfer.cause()));
-  net::HttpResponse response = relayed_head(transfer.reply(), admin_hint);
-  response.body = std::move(transfer.reply().body);
-  exchange.respond(std::move(response));
+  exchange.respond(relayed_response(transfer, admin_hint));
 }
 
 }  // namespace
@@ -106,24 +127,44 @@ net::HttpResponse database_refusal(std::string_view message) {
   return response;
 }
 
+DatabaseAdminCall::DatabaseAdminCall(net::Exchange exchange, std::string target, size_t databases, std::string shown_key)
+    : is_post_(exchange.request().method == net::Method::kPost),
+      target_(std::move(target)),
+      body_(is_post_ ? std::string_view(exchange.request().body) : std::string_view()),
+      shown_key_(std::move(shown_key)),
+      exchange_(std::move(exchange)),
+      missing_(databases) {}
+
+void DatabaseAdminCall::add_response(net::HttpResponse response) {
+  const os::MutexLock lock(mutex_);
+  if (response_.status == 200) response_ = std::move(response);
+  if (--missing_ != 0) return;
+  if (!shown_key_.empty() && response_.status == 200) response_.body = with_key_field(response_.body, shown_key_);
+  exchange_.respond(std::move(response_));
+}
+
 DatabaseRelay::DatabaseRelay(std::unique_ptr<DatabaseProcess> process, std::string admin_hint)
-    : process_(std::move(process)),
-      admin_hint_(std::move(admin_hint)),
-      addresses_(std::async(std::launch::async, [this] { return process_->await_addresses(); })) {}
+    : process_(std::move(process)), admin_hint_(std::move(admin_hint)) {}
 
 DatabaseRelay::~DatabaseRelay() { request_stop(); }
 
-void DatabaseRelay::relay(net::Exchange exchange, std::string admin_target) {
+void DatabaseRelay::enqueue(Call call) {
   const os::MutexLock lock(mutex_);
   if (calls_.size() >= idle_threads_ && threads_.size() < kThreadsMax)
     threads_.emplace_back([this](const std::stop_token& stop) { work(stop); });
-  calls_.push_back({std::move(exchange), std::move(admin_target)});
+  calls_.push_back(std::move(call));
   changed_.notify_one();
+}
+
+bool DatabaseRelay::is_idle_since(std::chrono::steady_clock::time_point time) {
+  const os::MutexLock lock(mutex_);
+  return calls_.empty() && idle_threads_ == threads_.size() && last_use_ <= time;
 }
 
 // After a stop it still returns the calls that wait, so that each gets its error.
 std::optional<DatabaseRelay::Call> DatabaseRelay::next_call(const std::stop_token& stop) {
   os::MutexLock lock(mutex_);
+  last_use_ = std::chrono::steady_clock::now();
   ++idle_threads_;
   changed_.wait(lock, stop, [&]() REQUIRES(mutex_) { return !calls_.empty(); });
   --idle_threads_;
@@ -137,19 +178,24 @@ std::optional<DatabaseRelay::Call> DatabaseRelay::next_call(const std::stop_toke
 }
 
 void DatabaseRelay::work(const std::stop_token& stop) {
-  const std::optional<DatabaseAddresses>& addresses = addresses_.get();
+  const DatabaseProcess::StartResult& addresses = process_->await_start();
   std::optional<net::HttpTransfer> to_api, to_admin;
   while (auto call = next_call(stop)) {
     if (!addresses) {
-      call->exchange.respond(database_refusal("The database of this access key did not start: see the server's log"));
+      net::HttpResponse refusal = database_refusal("The database of this access key did not start: " + addresses.error());
+      call->admin ? call->admin->add_response(std::move(refusal)) : call->exchange.respond(std::move(refusal));
       continue;
     }
-    const bool is_admin = !call->admin_target.empty();
+    const bool is_admin = call->admin != nullptr;
     std::optional<net::HttpTransfer>& transfer = is_admin ? to_admin : to_api;
     if (!transfer) transfer.emplace(is_admin ? addresses->admin : addresses->api, net::ServerTrust{}, kRelayedBytesMax);
     {
       const std::stop_callback cancel(stop, [&] { transfer->cancel(); });
-      relay_call(*transfer, std::move(call->exchange), call->admin_target, admin_hint_);
+      if (is_admin) {
+        relay_admin_call(*transfer, *call->admin, admin_hint_);
+      } else {
+        relay_api_call(*transfer, std::move(call->exchange), admin_hint_);
+      }
     }
     if (transfer->running()) transfer.reset();  // a live tail whose client has left
   }
@@ -162,8 +208,9 @@ void DatabaseRelay::request_stop() {
 }
 
 bool DatabaseRelay::has_stopped() {
+  if (std::chrono::steady_clock::now() >= kill_time_) process_->kill();
   const os::MutexLock lock(mutex_);
-  return ended_threads_ == threads_.size() && (process_->has_ended() || std::chrono::steady_clock::now() >= kill_time_);
+  return ended_threads_ == threads_.size() && process_->has_ended();
 }
 
 }  // namespace stator::server

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <deque>
-#include <future>
+#include <optional>
 #include <thread>
 
 #include "net/http/exchange.h"
@@ -17,6 +17,30 @@ namespace stator::server {
 // An error that SDKs show without retrying, and that has the field "message" as those of the admin port do.
 net::HttpResponse database_refusal(std::string_view message);
 
+// A request to the admin ports of one or several databases. Thread-safe.
+class DatabaseAdminCall {
+ public:
+  // If `shown_key` is not empty, a successful response gets it as the field "key".
+  DatabaseAdminCall(net::Exchange exchange, std::string target, size_t databases, std::string shown_key = {});
+
+  const char* method() const { return is_post_ ? "POST" : "GET"; }
+  const std::string& target() const { return target_; }
+  const std::string& body() const { return body_; }
+  // Call it once for each database. After the last, the client gets the first failure, or else the last response.
+  void add_response(net::HttpResponse response);
+
+ private:
+  const bool is_post_;
+  const std::string target_;
+  const std::string body_;
+  const std::string shown_key_;
+
+  os::Mutex mutex_;
+  net::Exchange exchange_ GUARDED_BY(mutex_);
+  size_t missing_ GUARDED_BY(mutex_);
+  net::HttpResponse response_ GUARDED_BY(mutex_);
+};
+
 class DatabaseRelay {
  public:
   static constexpr size_t kThreadsMax = 128;
@@ -25,30 +49,30 @@ class DatabaseRelay {
   DatabaseRelay(std::unique_ptr<DatabaseProcess> process, std::string admin_hint);
   ~DatabaseRelay();
 
-  // Sends it to the API, or to `admin_target` on the admin port if that is not empty. It waits while the database starts.
-  void relay(net::Exchange exchange, std::string admin_target = {});
-  bool is_starting() const { return addresses_.wait_for(std::chrono::seconds(0)) != std::future_status::ready; }
-  // Null while it starts, and if that has failed.
-  const DatabaseAddresses* addresses() const { return is_starting() || !addresses_.get() ? nullptr : &*addresses_.get(); }
+  // These send it to the API and to the admin port. It waits while the database starts.
+  void relay(net::Exchange exchange) { enqueue({std::move(exchange), nullptr}); }
+  void relay(std::shared_ptr<DatabaseAdminCall> call) { enqueue({{}, std::move(call)}); }
+  // Whether no request has been under way since `time`.
+  bool is_idle_since(std::chrono::steady_clock::time_point time);
   DatabaseProcess& process() { return *process_; }
 
   // Ends the process and the requests under way. No relay() may follow.
   void request_stop();
-  // Whether the destructor would return at once. REQUIRES: request_stop() was called.
+  // Whether the destructor would return at once. Kills a process that takes too long. REQUIRES: request_stop() was called.
   bool has_stopped();
 
  private:
   struct Call {
-    net::Exchange exchange;
-    std::string admin_target;
+    net::Exchange exchange;  // empty if `admin` is set
+    std::shared_ptr<DatabaseAdminCall> admin;
   };
 
+  void enqueue(Call call);
   void work(const std::stop_token& stop);
   std::optional<Call> next_call(const std::stop_token& stop);
 
   const std::unique_ptr<DatabaseProcess> process_;
   const std::string admin_hint_;
-  const std::shared_future<std::optional<DatabaseAddresses>> addresses_;
   std::chrono::steady_clock::time_point kill_time_;
 
   os::Mutex mutex_;
@@ -56,6 +80,7 @@ class DatabaseRelay {
   std::deque<Call> calls_ GUARDED_BY(mutex_);  // bounded by the port's connections and memory
   size_t idle_threads_ GUARDED_BY(mutex_) = 0;
   size_t ended_threads_ GUARDED_BY(mutex_) = 0;
+  std::chrono::steady_clock::time_point last_use_ GUARDED_BY(mutex_) = std::chrono::steady_clock::now();
   std::vector<std::jthread> threads_;
 };
 

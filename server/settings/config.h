@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -92,7 +93,10 @@ struct ServeConfig {
   InitConfig init;
   bool dev = false;
   bool database_per_key = false;
-  unsigned databases_max = 64;
+  unsigned databases_max = 0;             // 0: by the memory
+  unsigned database_idle_s = 0;           // after which a database is dropped; 0: never
+  bool separate_regions = false;
+  std::map<std::string, std::string> flags;  // the settings of the command line, by name, for the processes of the databases
   bool prints_json = false;               // in place of the banner; by the command line alone, like the next
   bool exits_with_parent = false;
   bool delay_transient_statuses = false;

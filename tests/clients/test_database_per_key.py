@@ -23,12 +23,17 @@ SERVE = [str(BINARY), "serve", "--in-memory", "--port=0", "--admin-port=0"]
 SONG = {"Artist": {"S": "Can"}, "SongTitle": {"S": "new song"}}
 
 
-def signed(key):
-    return f"AWS4-HMAC-SHA256 Credential={key}/20260101/us-east-1/dynamodb/aws4_request, SignedHeaders=host, Signature=0"
+def signed(key, region="us-east-1"):
+    return f"AWS4-HMAC-SHA256 Credential={key}/20260101/{region}/dynamodb/aws4_request, SignedHeaders=host, Signature=0"
 
 
-def call(server, key, operation="Scan", **fields):
-    return raw_http.call(server.port, operation, {"TableName": "Music", **fields}, Authorization=signed(key))
+def call(server, key, operation="Scan", region="us-east-1", **fields):
+    return raw_http.call(server.port, operation, {"TableName": "Music", **fields}, Authorization=signed(key, region))
+
+
+def command(folder, *words, key="", **variables):
+    environment = {"HOME": str(folder), "AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": key, **variables}
+    return subprocess.run([BINARY, *words], cwd=folder, env=environment, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
 
 
 def has_ended(pid):
@@ -44,6 +49,7 @@ def connect(server):
 
 def test_each_key_has_its_own_items_faults_and_resets():
     with shared_server() as server, concurrent.futures.ThreadPoolExecutor(8) as pool, connect(server) as connection:
+
         def put(number):
             return call(server, "ab"[number % 2], "PutItem", Item=SONG | {"Artist": {"S": str(number)}}).status
 
@@ -55,6 +61,7 @@ def test_each_key_has_its_own_items_faults_and_resets():
             connection.request("POST", "/", '{"TableName":"Music"}', raw_http.headers_for("Scan", Authorization=signed(key)))
             assert json.load(connection.getresponse())["Count"] == count
         assert dynamodb_client(f"{server.endpoint}/databases/b").scan(TableName="Music")["Count"] == 15
+        assert call(server, "b", region="eu-west-1").json()["Count"] == 15
         assert set(server.databases()) == {"a", "b"}
 
 
@@ -75,11 +82,95 @@ def test_responses_and_live_tails_pass_unchanged():
 def test_the_limit_is_stated_and_a_drop_makes_room():
     with shared_server("--databases-max=1") as server:
         assert call(server, "a", "PutItem", Item=SONG).status == 200
-        assert "limit of 1 databases" in tables.refusal(server.client().list_tables)[1]
+        refusal = tables.refusal(server.client().list_tables)[1]
+        assert "limit of 1 databases" in refusal and "--database-idle-timeout" in refusal
         pid = server.databases()["a"]
         assert [server.request("POST", "/databases/a/drop").json()["dropped"] for _ in range(2)] == [True, False]
         assert call(server, "a").json()["Count"] == 5
         wait_until(lambda: has_ended(pid), "the dropped database ends")
+
+
+def test_more_than_64_keys_keep_their_databases():
+    with shared_server("--memory=4GB") as server:
+        assert server.request("GET", "/databases").json()["databases_max"] >= 100
+        assert {call(server, f"test{number}", "PutItem", Item=SONG).status for number in range(65)} == {200}
+        assert call(server, "test0").json()["Count"] == 6
+
+
+def test_the_default_limit_follows_the_memory_and_the_seed_data(tmp_path):
+    def limit(memory, **options):
+        with shared_server(f"--memory={memory}", **options) as server:
+            return server.request("GET", "/databases").json()["databases_max"]
+
+    items = "".join(json.dumps({"id": str(number), "text": os.urandom(100_000).hex()}) + "\n" for number in range(100))
+    Project(tmp_path).write({"template.yaml": stack("TableName: Music"), "Music.jsonl": items})
+    assert 64 == limit("256MB") <= limit("4GB", init=tmp_path) < limit("4GB")
+
+
+def test_only_idle_keys_are_dropped():
+    flags = ["--database-idle-timeout=1s", "--separate-regions"]
+    with shared_server(*flags) as server, connect(server) as holder, connect(server) as reader:
+        holder.request("POST", "/databases/kept/hold")
+        reader.request("GET", "/streams/Music", headers={"Authorization": signed("tail")})
+        with holder.getresponse(), reader.getresponse():
+            assert call(server, "kept").status == call(server, "tail", region="eu-west-1").status == 200
+            assert call(server, "idle", "PutItem", Item=SONG).status == 200
+            wait_until(lambda: "idle" not in server.databases(), "the idle database is dropped")
+            assert (server.regions("kept"), server.regions("tail")) == (["us-east-1"], ["eu-west-1", "us-east-1"])
+            assert call(server, "idle").json()["Count"] == 5
+
+
+def test_regions_can_be_separate_and_are_reset_and_dropped_together(tmp_path):
+    regions = ["ap-south-1", "eu-west-1"]
+    with shared_server("--separate-regions", "--databases-max=3", cwd=tmp_path) as server:
+        assert call(server, "a", "PutItem", regions[0], Item=SONG).status == 200
+        assert [call(server, "a", region=region).json()["Count"] for region in regions] == [6, 5]
+        assert call(server, "a", "PutItem", regions[1], Item=SONG).status == call(server, "b", "PutItem", Item=SONG).status == 200
+        assert b"limit of 3" in call(server, "a").body and b"region's name" in call(server, "a", region="no_name").body
+        assert command(tmp_path, "fault", "add", "error", key="a", AWS_REGION=regions[1]).returncode == 0
+        assert [call(server, "a", region=region).status for region in regions] == [200, 500]
+        assert server.request("POST", "/databases/a/reset").json() == {"tables": 1}
+        assert [call(server, "a", region=region).json()["Count"] for region in regions] == [5, 5]
+        assert server.regions("a") == regions
+        assert server.request("POST", "/databases/a/drop").json()["dropped"]
+        assert list(server.databases()) == ["b"] and call(server, "b").json()["Count"] == 6
+
+
+def test_commands_find_the_database_of_their_key(tmp_path):
+    with shared_server(cwd=tmp_path) as server:
+        named = f"{server.endpoint}/databases/a"
+        ways = [
+            ([], {"key": "a"}),
+            ([], {"key": "a", "AWS_ENDPOINT_URL": server.endpoint, "AWS_REGION": "eu-west-1"}),
+            ([], {"key": "b", "AWS_ENDPOINT_URL": named}),
+            (["--endpoint-url", server.endpoint], {"key": "a"}),
+            (["--endpoint-url", named], {}),
+            (["--admin", named], {"key": "b"}),
+            (["--admin", f"http://127.0.0.1:{server.admin_port}"], {"key": "a"}),
+        ]
+        assert call(server, "b", "PutItem", Item=SONG).status == 200
+        for number, (flags, variables) in enumerate(ways):
+            assert call(server, "a", "PutItem", Item=SONG).status == 200
+            assert call(server, "a", TableName=f"absent{number}").status == 400
+            assert f"absent{number}" in command(tmp_path, "requests", *flags, **variables).stdout
+            added = command(tmp_path, "fault", "add", "error", *flags, **variables)
+            assert (added.stderr, call(server, "a").status) == ("", 500)
+            assert "the access key a at" in command(tmp_path, "reset", *flags, **variables).stdout
+            assert [call(server, key).json()["Count"] for key in "ab"] == [5, 6]
+        assert "several databases" in command(tmp_path, "reset", "--admin", f"{named},{server.endpoint}/databases/b").stderr
+        assert "a database for each access key" in command(tmp_path, "user", "list", "--endpoint-url", server.endpoint).stderr
+        assert set(server.databases()) == {"a", "b"}
+        assert json.loads(command(tmp_path, "reset", "-o", "json").stdout) == {"key": "local", "tables": 1}
+
+
+def test_databases_get_the_settings_without_a_warning(tmp_path):
+    Project(tmp_path).write({"more/template.yaml": stack("TableName: Other"), "settings.toml": "delay-transient-statuses = true\n"})
+    flags = ["--init", tmp_path / "more", "--config", tmp_path / "settings.toml", "--cores=auto", "--init-stage", ""]
+    with shared_server(*flags, "--log-level=info") as server:
+        assert call(server, "a", "ListTables").json()["TableNames"] == ["Music", "Other"]
+        assert call(server, "a", "DeleteTable").status == 200
+        assert call(server, "a", "DescribeTable").json()["Table"]["TableStatus"] == "DELETING"
+        assert "is repeated" not in server.log_path.read_text()
 
 
 def test_a_held_database_ends_with_its_connection():
@@ -99,7 +190,12 @@ def test_a_database_that_fails_is_reported_and_others_go_on(tmp_path):
         os.kill(server.databases()["a"], signal.SIGKILL)
         wait_until(lambda: b"has ended" in call(server, "a").body, "the end is noticed")
         project.write({"Music.jsonl": "{"})
-        assert call(server, "c").status == 400
+        assert b"did not start: init: " in (refusal := call(server, "c").body) and b"Music.jsonl" in refusal
+        assert "Music.jsonl" in server.log_path.read_text()
+        with connect(server) as connection:
+            connection.request("POST", "/databases/held-c/hold")
+            with connection.getresponse():
+                assert all(b"Music.jsonl" in server.request("POST", "/databases/held-c/reset").body for _ in range(2))
         project.write({"Music.jsonl": '{"id": "a"}'})
         assert [call(server, key).json()["Count"] for key in "bc"] == [0, 1]
 
@@ -115,8 +211,9 @@ def test_only_the_routes_of_tests_are_open():
             assert server.request("POST", f"/databases/{key}/reset").status == 400
         assert server.databases() == {}
         assert raw_http.request(server.admin_port, "GET", "/readyz", None, {}).status == 200
-        done = subprocess.run([BINARY, "reset", "--admin", f"http://127.0.0.1:{server.admin_port}"], capture_output=True, check=False)
-        assert b"/databases/KEY" in done.stderr
+        assert b"/databases/KEY" in raw_http.request(server.admin_port, "POST", "/reset", b"", {}).body
+        for port in (server.port, server.admin_port):
+            assert raw_http.request(port, "POST", "/reset", b"", {"x-stator-key": "a", "Origin": "http://example.com"}).status == 403
 
 
 @pytest.mark.parametrize("how", ["kill", "stator stop"])
@@ -138,6 +235,8 @@ def test_databases_end_with_their_server(tmp_path, how):
         ("--database-per-key --dev --auth=on", "cannot be combined with auth"),
         ("--database-per-key --dev --init=nowhere", "nowhere: No such file"),
         ("--database-per-key --dev -sharedDb", "the opposite of -sharedDb"),
+        ("--separate-regions", "needs database-per-key"),
+        ("--database-idle-timeout=5m", "needs database-per-key"),
         ("--detach --exit-with-parent", "not both"),
     ],
 )

@@ -22,6 +22,9 @@ class SharedServer(Server):
         """Their pids by key."""
         return {one["key"]: one["pid"] for one in self.request("GET", "/databases").json()["databases"]}
 
+    def regions(self, key):
+        return [one["region"] for one in self.request("GET", "/databases").json()["databases"] if one["key"] == key]
+
 
 @contextlib.contextmanager
 def shared_server(*args, init=ROOT / "examples/music", **options):

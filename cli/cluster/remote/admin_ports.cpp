@@ -2,6 +2,7 @@
 #include "cli/cluster/remote/admin_ports.h"
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "cli/cluster/local/launcher.h"
 #include "cli/cluster/local/nearby_server.h"
 #include "cli/cluster/remote/server_search.h"
+#include "model/text.h"
 #include "net/admin/admin_token.h"
 #include "net/admin/cluster_document.h"
 #include "net/client/http_client.h"
@@ -71,6 +73,15 @@ model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags
   return std::vector{port};
 }
 
+model::Result<AdminPorts, std::string> find_ports_by_settings(const AdminFlags& flags, const AdminSettings& settings,
+                                                              DefaultPort fallback) {
+  auto ports = choose_ports(flags, fallback, settings);
+  if (!ports) return model::Failure(std::move(ports).error());
+  if (flags.deletes && flags.url.empty() && flags.endpoint.empty() && flags.data_dir.empty())
+    say("using the server at " + ports->front().url);
+  return AdminPorts{std::move(*ports), settings.token};
+}
+
 model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, const AdminRequest& request,
                                                        std::chrono::milliseconds timeout) {
   auto endpoint = net::parse_endpoint(port.url);
@@ -78,12 +89,18 @@ model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, co
   endpoint->path = request.path;
   endpoint->check = port.check;
   net::HttpClient client(port.trust, *endpoint, kAdminAnswerBytesMax);
-  const net::HttpClient::Headers headers = request.headers();
+  net::HttpClient::Headers headers = request.headers();
+  if (!port.database.key.empty()) {
+    headers.emplace_back(kDatabaseKeyHeader, api::percent_encoded(port.database.key));
+    headers.emplace_back(kDatabaseRegionHeader, api::percent_encoded(port.database.region));
+  }
   auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);
   if (!reply) return model::Failure(reply.error() + connection_advice(client.last_fault(), "--data-dir or --admin"));
   if (reply->header("x-amzn-requestid")) {
     endpoint->path = "/";
     const auto right = discover_admin_port(*endpoint, port.trust).port;
+    if (right && right->url == admin_url_of(*endpoint))
+      return model::Failure(port.url + " has a database for each access key: give --admin with an admin_url of GET /databases");
     return model::Failure(port.url + " is the port of the DynamoDB API: " +
                           (right ? "give --admin " + right->url : std::string("give the admin port to --admin")));
   }
@@ -104,6 +121,22 @@ model::Result<AdminSettings, std::string> read_admin_settings(const AdminFlags& 
   if (!token) return model::Failure("--admin-token-file: " + token.error());
   settings.token = std::move(*token);
   return settings;
+}
+
+model::Result<DatabaseChoice, std::string> choose_database(const AdminFlags& flags, const AdminSettings& settings) {
+  const AwsSettings aws = settings.aws ? *settings.aws : AwsSettings{};
+  std::string urls = flags.url.empty() ? flags.endpoint : flags.url;
+  if (urls.empty() && flags.data_dir.empty()) urls = aws.endpoint;
+  std::set<std::string> keys;
+  for (const std::string& url : model::comma_separated(urls)) {
+    if (const auto endpoint = net::parse_endpoint(url)) keys.insert(database_key_in(endpoint->path));
+  }
+  if (keys.size() > 1) return model::Failure(urls + " names several databases: give one of them");
+  DatabaseChoice choice{keys.empty() ? std::string() : *keys.begin(), default_region(aws)};
+  // Temporary keys are not fetched, since no other server needs them and each would name a new database.
+  if (choice.key.empty() && settings.aws && aws.source.is_static())
+    choice.key = aws.credentials.access_key.empty() ? kAccessKeyDefault : aws.credentials.access_key;
+  return choice;
 }
 
 ServerQuery admin_query(const AdminFlags& flags, const AdminSettings& settings, Precedence precedence) {
@@ -161,6 +194,8 @@ PortDiscovery discover_admin_port(const net::HttpEndpoint& endpoint, const net::
   const std::string remedy = ": give --admin or --data-dir";
   const auto hint = net::parse_admin_hint(reply->header(net::kAdminPortHeader).value_or(""));
   if (!hint) return {kWithoutHint, model::Failure(name + " does not say where its admin port is" + remedy)};
+  if (reply->header(kDatabasePerKeyHeader))
+    return {kWithHint, AdminPort{admin_url_of(endpoint), std::nullopt, trust}, hint->instance};
   const AdminPort port{admin_url_of({endpoint.tls, endpoint.host, hint->port}), std::nullopt, trust};
   const auto answer = call_admin_port(port, {net::kInstancePath}, kDiscoveryTimeout);
   if (answer && answer->status == 200 && answer->body == net::instance_json(hint->instance))
@@ -171,11 +206,18 @@ PortDiscovery discover_admin_port(const net::HttpEndpoint& endpoint, const net::
 model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback) {
   const auto settings = read_admin_settings(flags);
   if (!settings) return model::Failure(settings.error());
-  auto ports = choose_ports(flags, fallback, *settings);
-  if (!ports) return model::Failure(std::move(ports).error());
-  if (flags.deletes && flags.url.empty() && flags.endpoint.empty() && flags.data_dir.empty())
-    say("using the server at " + ports->front().url);
-  return AdminPorts{std::move(*ports), settings->token};
+  return find_ports_by_settings(flags, *settings, fallback);
+}
+
+model::Result<AdminPorts, std::string> find_database_ports(const AdminFlags& flags) {
+  const auto settings = read_admin_settings(flags);
+  if (!settings) return model::Failure(settings.error());
+  const auto database = choose_database(flags, *settings);
+  if (!database) return model::Failure(database.error());
+  auto admin = find_ports_by_settings(flags, *settings, DefaultPort::kUse);
+  if (!admin) return admin;
+  for (AdminPort& port : admin->ports) port.database = *database;
+  return admin;
 }
 
 AdminPort advertised_port(const AdminPorts& admin, const std::string& url) {

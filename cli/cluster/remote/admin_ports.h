@@ -13,6 +13,7 @@
 #include "cli/server_names.h"
 #include "model/result.h"
 #include "server/remote/admin_client.h"
+#include "server/remote/database_choice.h"
 
 namespace stator::cli {
 
@@ -23,6 +24,7 @@ struct AdminPort {
   // The user gave this address, or the folder of its running server. Any other gets the token only if it has it already.
   bool named = false;
   std::shared_ptr<const net::ConnectionCheck> check = nullptr;  // if a folder gave the address
+  DatabaseChoice database = {};                                 // matters only to a server with --database-per-key
 };
 
 struct AdminPorts {
@@ -35,6 +37,9 @@ enum class DefaultPort : uint8_t { kUse, kRefuse };
 // Takes --admin, else the server of cli/cluster/remote/server_search.h. Fails for a folder in which no server runs: its port may
 // belong to another server by now.
 model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback = DefaultPort::kUse);
+
+// The same for the commands that also work on one database of a server with --database-per-key.
+model::Result<AdminPorts, std::string> find_database_ports(const AdminFlags& flags);
 
 // The port at an address that a node advertises. It counts as named if the user has named the same address.
 AdminPort advertised_port(const AdminPorts& admin, const std::string& url);
@@ -61,6 +66,8 @@ struct AdminSettings {
 };
 
 model::Result<AdminSettings, std::string> read_admin_settings(const AdminFlags& flags);
+// The database that the URL's path names, or else the one that data commands sign for. The key is empty if it is not known.
+model::Result<DatabaseChoice, std::string> choose_database(const AdminFlags& flags, const AdminSettings& settings);
 ServerQuery admin_query(const AdminFlags& flags, const AdminSettings& settings, Precedence precedence);
 
 // Data commands take the region that they sign for, which may not be the first one. Empty if that is the chosen one, or if a flag
