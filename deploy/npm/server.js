@@ -58,7 +58,7 @@ class Server {
   async start() {
     await this.#transition(async () => {
       if (this.running) return;
-      this.#adminHeaders = this.#shared ? {} : adminHeaders();
+      this.#adminHeaders = this.#shared?.adminHeaders ?? adminHeaders();
       this.#process =
         this.#shared ?? new ServerProcess(["--host", "127.0.0.1", "--port", this.#port, "--admin-port", "0", ...this.#args]);
       this.#addresses = await this.#process.ready();

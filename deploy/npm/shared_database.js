@@ -12,8 +12,11 @@ class SharedDatabase {
   /**
    * @param {string} server
    * @param {string} key
+   * @param {string} [region] That of the clients. It matters to a server with --separate-regions.
    */
-  constructor(server, key) {
+  constructor(server, key, region) {
+    /** @type {Record<string, string>} */
+    this.adminHeaders = region ? { "x-stator-region": region } : {};
     this.#server = server.replace(/\/+$/, "");
     this.#url = `${this.#server}/databases/${key}`;
   }
@@ -28,9 +31,9 @@ class SharedDatabase {
       const listing = await text(await adminCall("GET", `${this.#server}/databases`));
       if (!listing.startsWith("{") || !JSON.parse(listing).databases) throw new Error("it is another kind of server");
       advice = "";
-      this.#hold = await adminCall("POST", `${this.#url}/hold`);
+      this.#hold = await adminCall("POST", `${this.#url}/hold`, this.adminHeaders);
       this.#hold.resume().socket.setTimeout(0).unref();
-      await text(await adminCall("POST", `${this.#url}/reset`)); // This waits for its tables.
+      await text(await adminCall("POST", `${this.#url}/reset`, this.adminHeaders)); // This waits for its tables.
     } catch (cause) {
       this.#hold?.destroy();
       throw new ServerError(`STATOR_TEST_SERVER=${this.#server} gave no database (${cause}).${advice}`, { cause });

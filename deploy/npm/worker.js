@@ -4,7 +4,7 @@ const { randomUUID } = require("node:crypto");
 const { existsSync } = require("node:fs");
 const path = require("node:path");
 const { checkRunnerOptions } = require("./options.js");
-const { beginNotes } = require("./run_notes.js");
+const { beginNotes, warnOnce } = require("./run_notes.js");
 const { NO_SERVER, redirect } = require("./sdk_settings.js");
 const { Server } = require("./server.js");
 const { ServerError } = require("./server_error.js");
@@ -35,7 +35,13 @@ function serverOfWorker(options) {
   const servers = Reflect.get(process, SERVERS) ?? new Map();
   const key = JSON.stringify(options);
   const shared = process.env.STATOR_TEST_SERVER;
-  const server = servers.get(key) ?? new Server(options, shared ? new SharedDatabase(shared, `held-${randomUUID()}`) : undefined);
+  for (const name of /** @type {const} */ (["init", "args"])) {
+    if (shared && options[name]?.length) {
+      warnOnce(`${name} is ignored, because the tests use the server of STATOR_TEST_SERVER with its own options`);
+    }
+  }
+  const database = shared ? new SharedDatabase(shared, `held-${randomUUID()}`, options.region) : undefined;
+  const server = servers.get(key) ?? new Server(options, database);
   Reflect.set(process, SERVERS, servers.set(key, server));
   return server;
 }

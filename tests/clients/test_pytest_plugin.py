@@ -313,7 +313,36 @@ def test_the_same_tests_use_a_shared_server_without_a_binary(run_pytest):
     with shared_server() as shared:
         output = run_pytest(TESTS, *PLUGIN, "-k", "kept", STATOR_TEST_SERVER=shared.endpoint, STATOR_BINARY="")
         assert "3 passed" in output, output
+        assert output.count("stator_init is ignored") == 1 and "stator_args" not in output
         assert shared.databases() == {}
+
+
+def test_faults_reach_the_region_of_the_clients_on_a_shared_server(run_pytest):
+    tests = """
+def test_fault(stator_server, stator_client):
+    stator_server.add_fault("latency", delay_ms=1)
+    stator_client.scan(TableName="Music")
+    stator_server.client(region_name="ap-south-1").scan(TableName="Music")
+    assert stator_server.faults()[0]["injected"] == 1
+    stator_client.scan(TableName="Music")
+    assert stator_server.faults()[0]["injected"] == 2
+"""
+    with shared_server("--separate-regions") as shared:
+        output = run_pytest(tests, *PLUGIN, "-ostator_region=eu-west-1", STATOR_TEST_SERVER=shared.endpoint)
+        assert "1 passed" in output, output
+
+
+@pytest.mark.parametrize(("slow_s", "reuse", "hints"), [(0, "false", 1), (0, "true", 0), (1000, "false", 0)])
+def test_slow_starts_advise_reuse_once(run_pytest, slow_s, reuse, hints):
+    tests = f"""
+import pytest, stator.reporter
+stator.reporter._SLOW_START_S = {slow_s}
+
+@pytest.mark.parametrize("time", range(6))
+def test_nothing(stator_server, time): pass
+"""
+    output = run_pytest(tests, *PLUGIN, f"-ostator_reuse={reuse}")
+    assert "6 passed" in output and output.count("set stator_reuse = true") == hints, output
 
 
 def test_backups_and_outages_on_a_shared_server_are_as_on_an_own_one(run_pytest):

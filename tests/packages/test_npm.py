@@ -179,7 +179,8 @@ def test_the_same_tests_use_a_shared_server_without_a_binary(project, runner):
     project.add_tests("isolation.js", 2)
     with shared_server() as shared:
         project.environment |= {"STATOR_TEST_SERVER": shared.endpoint, "STATOR_BINARY": "/nowhere"}
-        assert "12 passed" in project.test(runner, "--maxWorkers=2")
+        output = project.test(runner, "--maxWorkers=2")
+        assert "12 passed" in output and output.count("init is ignored") == 1
         wait_until(lambda: not shared.databases(), "the workers' databases are dropped")
 
 

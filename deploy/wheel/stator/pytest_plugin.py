@@ -9,7 +9,8 @@ clients that are created at import time use the test's server too, and fail in a
 The same holds for every fixture that such a test uses, whatever its scope and order.
 Other tests get the earlier environment back, unless the setting `stator_environment` says otherwise.
 The environment of a project that never mentions the fixtures is left alone.
-With `stator_reuse` or STATOR_TEST_SERVER, the tests of a process take turns at one database, which is reset between them.
+With `stator_reuse`, the tests of a process take turns at one server, which is reset between them.
+With STATOR_TEST_SERVER, a database of that server takes the place of each server.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ import os
 import pathlib
 import re
 import socket
+import time
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, ClassVar
 
@@ -305,11 +307,17 @@ def _start_server(config: pytest.Config) -> Server:
 @contextlib.contextmanager
 def _fresh_server(config: pytest.Config) -> Iterator[Server]:
     endpoint = _endpoint(config)
+    if isinstance(endpoint.reused, SharedDatabase):
+        for name in filter(config.getini, ("stator_init", "stator_args")):
+            endpoint.reporter.warn(f"{name} is ignored, because the tests use the server of STATOR_TEST_SERVER with its own options")
     if endpoint.reused and endpoint.reused.running:
         endpoint.reused.reset()
+    began = time.monotonic()
     server = endpoint.reused.start() if endpoint.reused else _start_server(config)
     if config.getini("stator_reuse"):
         endpoint.reused = server
+    else:
+        endpoint.reporter.count_start(time.monotonic() - began)
     endpoint.reporter.watch(server)
     try:
         yield server

@@ -10,6 +10,9 @@ import pytest
 from stator.server import Server
 
 _REQUESTS_SHOWN = 10
+# Reuse is advised once this many starts have each taken this long. A single one may be due to a busy machine.
+_SLOW_STARTS = 5
+_SLOW_START_S = 0.5
 
 
 class Reporter:
@@ -19,6 +22,16 @@ class Reporter:
         self._server: Server | None = None
         self._last_request = 0
         self._warnings: dict[str, None] = {}
+        self._slow_starts = 0
+
+    def warn(self, warning: str) -> None:
+        self._warnings[warning] = None
+
+    def count_start(self, seconds: float) -> None:
+        """Counts the start of a server that `stator_reuse` would have saved."""
+        self._slow_starts += seconds >= _SLOW_START_S
+        if self._slow_starts == _SLOW_STARTS:
+            self.warn("tests wait for new servers to load their data; set stator_reuse = true to reset one server instead")
 
     def watch(self, server: Server) -> None:
         self._server, self._last_request = server, 0

@@ -23,6 +23,7 @@ class SharedDatabase(Server):
         super().__init__(in_memory=True, region=region, credentials=credentials)
         self._server_url = server_url.rstrip("/")
         self._endpoint_url = self._admin_url = f"{self._server_url}/databases/held-{uuid.uuid4()}"
+        self._admin_headers = {"x-stator-region": region}  # for a server with --separate-regions
         self._hold: http.client.HTTPResponse | None = None  # the server drops the database when this connection ends
 
     def start(self) -> Self:
@@ -32,7 +33,7 @@ class SharedDatabase(Server):
         try:
             self._check_server()
             advice = ""
-            self._hold = admin_call("POST", self.admin_url, "/hold", {})
+            self._hold = admin_call("POST", self.admin_url, "/hold", self._admin_headers)
             self.reset()
         except _FAILURES as error:
             self.stop()
