@@ -8,6 +8,7 @@
 
 #include "api/percent_encoding.h"
 #include "monitoring/log.h"
+#include "net/admin/admin_token.h"
 #include "net/gateway/request_id.h"
 #include "net/http/admin_hint.h"
 #include "net/http/query_string.h"
@@ -33,8 +34,10 @@ constexpr std::string_view kRelayedAdminPaths[] = {"/reset", "/faults", "/faults
 constexpr std::string_view kNodesPath = "/cluster";  // commands ask for it first
 
 std::string name_the_database(std::string_view path) {
-  return fmt::format("This server has a database for each access key: call /databases/KEY{} on its endpoint",
-                     path == kNodesPath ? "/..." : path);
+  return fmt::format(
+      "This server has a database for each access key: run `stator reset`, `fault` or `requests` with "
+      "--endpoint-url URL/databases/KEY, or call /databases/KEY{} on its endpoint",
+      path == kNodesPath ? "/..." : path);
 }
 
 bool is_path_of_commands(std::string_view path) {
@@ -96,6 +99,8 @@ class DatabaseRouter final : public net::HttpHandler {
     if (request.method == net::Method::kOther) return exchange.respond(net::admin_error(405, "Use GET or POST"));
     if (!request.header("x-amz-target") && request.method != net::Method::kOptions) {
       if (path == net::kInstancePath) return exchange.respond(net::admin_json(200, net::instance_json(instance_)));
+      // A command that has a token asks for this first, and goes on without the token.
+      if (path == net::kTokenProofPath) return exchange.respond(net::admin_error(404, "This server has no admin token"));
       const bool is_command = is_path_of_commands(path);
       if (is_command && !request.header(kDatabaseKeyHeader))
         return exchange.respond(net::admin_error(404, name_the_database(path)));
@@ -186,6 +191,9 @@ net::AdminRoutes per_key_admin_routes(const std::string& instance, const RouterA
                      [instance](const auto&) { return net::admin_json(200, net::instance_json(instance)); })};
   const auto add_route = [&](net::Method method, std::string_view path) {
     const auto pass_on = [path, &access](net::Exchange exchange) {
+      // The router takes a request with this header for one of the API, whatever its path.
+      if (exchange.request().header("x-amz-target"))
+        return exchange.respond(net::admin_error(400, "This is the admin port: send requests of the API to the endpoint"));
       if (!exchange.request().header(kDatabaseKeyHeader)) return exchange.respond(net::admin_error(409, name_the_database(path)));
       if (!access.ready) return exchange.respond(net::admin_error(503, "The server is starting or stopping"));
       access.port->post([router = access.router, moved = std::make_shared<net::Exchange>(std::move(exchange))] {

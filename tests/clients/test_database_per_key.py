@@ -163,6 +163,45 @@ def test_commands_find_the_database_of_their_key(tmp_path):
         assert json.loads(command(tmp_path, "reset", "-o", "json").stdout) == {"key": "local", "tables": 1}
 
 
+def test_commands_ignore_a_token_that_is_meant_for_other_servers(tmp_path):
+    token = tmp_path / "token"
+    token.write_text("t" * 40)
+    token.chmod(0o600)
+    with shared_server() as server:
+        for words in (["reset"], ["fault", "list"], ["requests"]):
+            done = command(tmp_path, *words, "--endpoint-url", server.endpoint, key="a", STATOR_ADMIN_TOKEN_FILE=str(token))
+            assert (done.returncode, done.stderr) == (0, "")
+        assert set(server.databases()) == {"a"}
+
+
+def test_commands_without_a_fixed_key_advise_a_url_with_one(tmp_path):
+    config = tmp_path / "config"
+    config.write_text("[profile p]\ncredential_process = false\n")
+    with shared_server() as server:
+        for words in (["reset"], ["fault", "list"], ["requests"]):
+            done = command(tmp_path, *words, "--endpoint-url", server.endpoint, "--profile=p", AWS_CONFIG_FILE=str(config))
+            assert done.returncode == 1 and "--endpoint-url URL/databases/KEY" in done.stderr and "no server" not in done.stderr
+            done = command(tmp_path, *words, "--endpoint-url", f"{server.endpoint}/databases/a", "--profile=p", AWS_CONFIG_FILE=str(config))
+            assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_the_admin_port_does_not_serve_the_api():
+    with shared_server() as server:
+        headers = raw_http.headers_for("ListTables") | {"x-stator-key": "a"}
+        for method, path in (("POST", "/reset"), ("POST", "/faults"), ("GET", "/cluster")):
+            response = raw_http.request(server.admin_port, method, path, b"{}", headers)
+            assert response.status == 400 and b"This is the admin port" in response.body
+        assert server.databases() == {}
+
+
+def test_a_region_in_the_header_follows_the_rule_for_signatures():
+    with shared_server("--separate-regions") as server:
+        for region in ("US_x!", "a/b", "a,b", "a" * 33):
+            assert b"region's name" in server.request("GET", "/databases/a/faults", **{"x-stator-region": region}).body
+        assert server.request("GET", "/databases/a/faults", **{"x-stator-region": "US-1"}).status == 200
+        assert server.regions("a") == ["US-1"]
+
+
 def test_databases_get_the_settings_without_a_warning(tmp_path):
     Project(tmp_path).write({"more/template.yaml": stack("TableName: Other"), "settings.toml": "delay-transient-statuses = true\n"})
     flags = ["--init", tmp_path / "more", "--config", tmp_path / "settings.toml", "--cores=auto", "--init-stage", ""]

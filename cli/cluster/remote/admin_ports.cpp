@@ -258,10 +258,12 @@ model::Result<std::string, std::string> ask_admin_port(const AdminPort& port, co
 model::Result<std::vector<AdminPort>, std::string> ports_of_all_nodes(const AdminPorts& admin) {
   if (admin.ports.front().node) return admin.ports;
   const AdminPort& asked = admin.ports.front();
-  const auto answer = ask_admin_port(asked, {"/cluster", admin.token}, kDiscoveryTimeout);
+  const AdminRequest request{"/cluster", admin.token};
+  const auto answer = call_admin_port(asked, request, kDiscoveryTimeout);
   if (!answer) return model::Failure("no server answers: " + answer.error());
+  if (answer->status != 200) return model::Failure(admin_refusal(asked, request, *answer));
   std::vector<AdminPort> nodes;
-  if (const auto document = net::decode_cluster_document(*answer)) {
+  if (const auto document = net::decode_cluster_document(answer->body)) {
     for (const net::ClusterDocument::Member& node : document->members) {
       if (!node.admin.empty()) nodes.push_back(node.id == document->node ? asked : advertised_port(admin, node.admin));
     }
