@@ -20,6 +20,7 @@
 #include "api/internal/load_steps.h"
 #include "api/internal/purge_deleted.h"
 #include "api/internal/region_writes.h"
+#include "api/internal/renew_stream.h"
 #include "api/internal/replica_rows.h"
 #include "api/internal/requirements.h"
 #include "api/internal/scale_capacity.h"
@@ -75,11 +76,13 @@ constexpr auto kOfNodes = operations_of(kNodeRegistered);
 constexpr InternalOperation kPartsRegistered[] = {
     {kAccessRead, kOwnMetadataWork},
     {kConditionCheck, kItemWork},
+    {kEndStream, kOwnMetadataWork},
     {kExpireItem, kMaintenanceWork},
     {kIndexWrite, kIndexWork},
     {kJournalStep, kJournalWork},
     {kLockedItem, kTransactionWork},
     {kRegionWrite, kReplicationWork},
+    {kRenewStream, kOwnMetadataWork},
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {

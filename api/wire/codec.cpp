@@ -2,7 +2,6 @@
 #include "api/wire/codec.h"
 #include <unordered_map>
 #include "api/registry/registered_operation.h"
-#include "model/assert.h"
 
 namespace stator::api::wire {
 namespace {
@@ -26,7 +25,7 @@ const Codec* find_codec(const Operation& operation) {
 
 Result<void> check_request(const Request& request) {
   const Codec* codec = find_codec(*request.operation);
-  STATOR_ASSERT(codec != nullptr, "the operation has a codec");
+  if (codec == nullptr) return {};  // no other node can send it
   auto decoded = codec->request.decode(*request.operation, codec->request.encode(request, {}), request.region);
   if (!decoded) return Failure(std::move(decoded).error());
   return {};

@@ -7,6 +7,7 @@
 #include <set>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "net/gateway/dispatcher.h"
 #include "os/mutex.h"
@@ -19,8 +20,13 @@ namespace stator::server {
 
 inline constexpr size_t kTrackedKeyBytesMax = 16 * 1024 * 1024;
 
-// The keys that may have been written, as JSON, by table. A table is missing if anything else may have happened to it.
-using WrittenKeys = std::map<std::string, std::set<std::string>, std::less<>>;
+struct TableWrites {
+  std::set<std::string> keys;  // that may have been written, as JSON
+  uint64_t write_units = 0;    // of the requests that wrote them
+  bool has_begun = false;      // a write has begun, whatever came of it
+};
+// By table. A table is missing if anything else may have happened to it.
+using WrittenKeys = std::map<std::string, TableWrites, std::less<>>;
 
 class ChangeTracker final : public net::Dispatcher {
  public:
@@ -43,6 +49,8 @@ class ChangeTracker final : public net::Dispatcher {
   void give_up(const std::string& table);
   // The requests since restart() that may have changed something.
   uint64_t writes() const;
+  // Whether the table is tracked, and no client has begun to change it since restart().
+  bool is_untouched(const std::string& table) const;
 
  private:
   // The time between two resets. Its fields are protected by mutex_.
@@ -54,8 +62,12 @@ class ChangeTracker final : public net::Dispatcher {
     uint64_t finished_writes = 0;
   };
 
-  void note(const api::RequestPtr& request) REQUIRES(mutex_);
-  void note_item(const api::Request& request) REQUIRES(mutex_);
+  // The keys of one request, by table.
+  using RequestKeys = std::map<std::string, std::vector<std::string>>;
+
+  void note(const api::RequestPtr& request, RequestKeys& keys) REQUIRES(mutex_);
+  void note_item(const api::Request& request, RequestKeys& keys) REQUIRES(mutex_);
+  static void note_outcome(const api::Result<api::Answer>& result, const RequestKeys& keys, Period& period);
   void forget(const std::string& table) REQUIRES(mutex_);
 
   const bool sees_all_;

@@ -46,7 +46,9 @@ std::string loading_name(const ServeConfig& config) {
 
 class InitLogger final : public InitObserver {
  public:
+  explicit InitLogger(std::function<void(const std::string& table)> after_load) : after_load_(std::move(after_load)) {}
   void created(const std::string& table, uint64_t items) override {
+    after_load_(table);
     spdlog::info("init: created table={} items={}", table, items);
   }
   void changed(const std::string& table, const std::string& change) override { spdlog::info("init: {} table={}", change, table); }
@@ -54,6 +56,9 @@ class InitLogger final : public InitObserver {
     spdlog::warn("init: {} table={}", printable(text), table);
   }
   void failed(const std::string& table, const std::string& text) override { warn(table, text); }
+
+ private:
+  const std::function<void(const std::string& table)> after_load_;
 };
 
 // By a restore or an import.
@@ -262,14 +267,20 @@ model::Result<std::set<std::string>, std::string> TestServices::refresh_plan(con
   return current;
 }
 
-// The tracker sees neither the capacity that is left, nor what operators, consumers and time do to a stream.
+// The tracker sees neither the capacity that is left, nor what operators and time do to a stream.
 bool TestServices::can_outlast_reset(const std::string& name) const {
   const auto state = changes_.state();
   const model::Table* table = state ? state->find(name) : nullptr;
   if (table == nullptr || cluster::throttling_tag(*table).value_or(throttling_)) return false;
   if (state->documents.find(api::discard_document(table->id)) != nullptr) return false;
-  return table->stream() == nullptr || (state->find(api::kGroupsTable) == nullptr &&
-                                        os::system_clock_micros() < table->created.micros + stream_retention_micros_ / 2);
+  return table->stream() == nullptr || os::system_clock_micros() < table->created.micros + stream_retention_micros_ / 2;
+}
+
+void TestServices::note_loaded_stream(net::Dispatcher& node, const std::string& table, const std::stop_token& stop) {
+  if (!undoes_changes_) return;
+  client::NodeApi api(node, stop);
+  // The record of a client's write during the load would pass for seed data in all later streams.
+  if (const auto stream = outline_stream(api, table); stream && changes_.is_untouched(table)) seeds_.set_stream(table, *stream);
 }
 
 void TestServices::undo_changes(const std::set<std::string>& current, InitTarget& target) {
@@ -277,10 +288,13 @@ void TestServices::undo_changes(const std::set<std::string>& current, InitTarget
   for (const InitTable& planned : plan_.tables) names.insert(planned.definition.name);
   WrittenKeys written = changes_.restart(names, target.stop);
   const auto api = target.connect(target.stop);
+  const auto state = changes_.state();
+  const bool has_consumers = state && state->find(api::kGroupsTable) != nullptr;
   for (const InitTable& planned : plan_.tables) {
     const std::string& name = planned.definition.name;
     if (!current.contains(name) || !written.contains(name) || !can_outlast_reset(name)) continue;
-    if (seeds_.restore(*api, planned, std::move(written[name]))) target.kept.insert(name);
+    SeedChanges changes{std::move(written[name].keys), written[name].write_units, has_consumers};
+    if (seeds_.restore(*api, planned, std::move(changes), target.stop)) target.kept.insert(name);
   }
   seeds_.keep_only(target.kept);
   if (undoes_changes_) target.before_load = [this](const InitTable& planned) { return seeds_.begin_load(planned); };
@@ -291,7 +305,7 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
   const auto current = refresh_plan(stop);
   if (!current) return refusal_reply(409, "Nothing was reset, because " + current.error());
   faults_.clear();
-  InitLogger logger;
+  InitLogger logger([&](const std::string& table) { note_loaded_stream(node, table, stop); });
   InitTarget target{connect_in_process(node), logger, node_name_, stop};
   undo_changes(*current, target);
   auto result = delete_all_tables(target, names_of_tables(is_being_filled));
@@ -303,7 +317,9 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
   // This fails under a leader of an earlier release, or with a lost partition. Tests can run all the same.
   if (const auto purged = purge_deleted_tables(target, names_of_tables(is_kept_after_deletion)); !purged)
     spdlog::warn("reset: streams of deleted tables stay until the next reset: {}", printable(purged.error()));
-  result = apply_init_plan(plan_, target);
+  // This comes after the triggers and groups of the last test are gone, or they would get the seed records too.
+  result = seeds_.renew_streams(*target.connect(stop), stop);
+  if (result) result = apply_init_plan(plan_, target);
   if (!result) return refusal_reply(500, result.error());
   return {200, fmt::format(R"({{"tables":{}}})", plan_.tables.size())};
 }
@@ -327,7 +343,7 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
   os::MutexLock lock(mutex_);
   net::Dispatcher* const node = node_;
   lock.unlock();
-  InitLogger logger;
+  InitLogger logger([&](const std::string& table) { note_loaded_stream(*node, table, stop); });
   InitTarget target{connect_in_process(*node), logger, node_name_, stop, in_cluster_, init_is_optional_};
   undo_changes({}, target);
   model::Result<void, std::string> result;

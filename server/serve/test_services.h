@@ -61,6 +61,7 @@ class TestServices {
   // Begins to track changes, and undoes the earlier ones in those of the `current` tables that allow it. The target keeps these.
   void undo_changes(const std::set<std::string>& current, InitTarget& target);
   bool can_outlast_reset(const std::string& name) const;
+  void note_loaded_stream(net::Dispatcher& node, const std::string& table, const std::stop_token& stop);
   void end_work();
   std::string dev_json() const;
   // Unless the cluster is known not to require it.

@@ -127,7 +127,7 @@ def test_neither_a_stream_nor_recovery_shows_an_earlier_test(seeded):
     for table in ("Events", "Kept"):
         client.put_item(TableName=table, Item=NEW)
     written = time.time()
-    assert reset(seeded) == {"Events"}
+    assert reset(seeded) == set()
     (arn,) = [one["StreamArn"] for one in streams.list_streams()["Streams"]]
     (shard,) = streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]
     start = streams.get_shard_iterator(StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON")["ShardIterator"]

@@ -11,6 +11,7 @@
 #include "api/operations/shared/schema_json.h"
 #include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/stream_request.h"
+#include "api/operations/streams/seeded_stream.h"
 #include "api/shapes/stream_shapes.h"
 
 namespace stator::api {
@@ -144,13 +145,16 @@ Result<std::shared_ptr<Request>> DescribeStream::read(const json::Value& body) c
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Result<Answer> DescribeStream::evaluate(const model::Table& table, const ChangeView& changes, const Request& request,
+Result<Answer> DescribeStream::evaluate(const model::Table& table, const ChangeView& stored, const Request& request,
                                         model::Stamp) const {
+  const auto& asked = static_cast<const DescribeStreamRequest&>(request);
+  const auto seeded = seeded_view(table, asked.label, stored);
+  const ChangeView& changes = seeded ? *seeded : stored;
   ShardsAnswer answer{changes.partition(), {}};
   for (const model::StreamShard& shard : changes.shards()) {
     if (!has_expired(table, changes, shard)) answer.shards.push_back(shard);
   }
-  if (const model::Stream* stream = find_stream(table, static_cast<const DescribeStreamRequest&>(request).label)) {
+  if (const model::Stream* stream = find_stream(table, asked.label)) {
     const auto newest =
         std::ranges::find(answer.shards.rbegin(), answer.shards.rend(), stream->created, &model::StreamShard::stream);
     if (newest != answer.shards.rend() && !newest->open()) {

@@ -6,6 +6,7 @@
 
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/static_answer.h"
+#include "api/operations/streams/seeded_stream.h"
 #include "api/shapes/stream_shapes.h"
 #include "api/validation.h"
 #include "model/checksum.h"
@@ -132,9 +133,11 @@ Result<std::shared_ptr<Request>> GetRecords::read(const json::Value& body) const
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView& changes, const Request& request,
+Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView& stored, const Request& request,
                                     model::Stamp now) const {
   const auto& asked = static_cast<const GetRecordsRequest&>(request);
+  const auto seeded = seeded_view(table, asked.label, stored);
+  const ChangeView& changes = seeded ? *seeded : stored;
   if (!asked.tails && asked.iterator.made.micros + kIteratorMicrosMax < now.micros) return expired_iterator();
   const auto found = find_shard(table, changes, asked.label, asked.iterator.shard.number);
   if (!found) {

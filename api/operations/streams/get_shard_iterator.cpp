@@ -5,6 +5,7 @@
 
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/static_answer.h"
+#include "api/operations/streams/seeded_stream.h"
 #include "api/shapes/stream_shapes.h"
 
 namespace stator::api {
@@ -97,9 +98,11 @@ Result<std::shared_ptr<Request>> GetShardIterator::read(const json::Value& body)
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Result<Answer> GetShardIterator::evaluate(const model::Table& table, const ChangeView& changes, const Request& request,
+Result<Answer> GetShardIterator::evaluate(const model::Table& table, const ChangeView& stored, const Request& request,
                                           model::Stamp now) const {
   const auto& asked = static_cast<const GetShardIteratorRequest&>(request);
+  const auto seeded = seeded_view(table, asked.label, stored);
+  const ChangeView& changes = seeded ? *seeded : stored;
   const auto found = find_shard(table, changes, asked.label, asked.shard.number);
   if (!found) return Failure(found.error());
   const model::StreamShard& shard = **found;
