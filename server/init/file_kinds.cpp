@@ -4,8 +4,20 @@
 #include <algorithm>
 
 #include "model/text.h"
+#include "server/init/template_context.h"
 
 namespace stator::server {
+
+Mention mention_in(const std::filesystem::path& file, std::string_view text) {
+  const auto has = [&](std::string_view word) { return text.find(word) != std::string_view::npos; };
+  const bool is_json = has_extension(file, {".json"});
+  if (mentions_table_type(text) || has("\nKeySchema:") || (is_json && (has("\"KeySchema\"") || has("\"KeyAttributes\""))))
+    return Mention::kTable;
+  const bool may_lead =
+      has("KeySchema") || mentions_nested_stack_type(text) || has("AWS::Include") || has("StartingPosition") ||
+      (file.stem() == "serverless" && (has("resources") || has("constructs") || has("additionalStacks") || has("stream")));
+  return may_lead ? Mention::kIndirect : Mention::kNone;
+}
 
 bool has_extension(const std::filesystem::path& file, std::initializer_list<std::string_view> extensions) {
   return std::ranges::count(extensions, model::lower_case(file.extension().string())) != 0;

@@ -1,12 +1,21 @@
 // What the name or the first look at a project's file says about its use for --init. Pure.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <initializer_list>
 #include <string>
 #include <string_view>
 
 namespace stator::server {
+
+enum class Mention : uint8_t {
+  kNone,
+  kIndirect,  // the file may lead to tables, so it is read; an error in it is only a warning
+  kTable
+};
+
+Mention mention_in(const std::filesystem::path& file, std::string_view text);
 
 bool has_extension(const std::filesystem::path& file, std::initializer_list<std::string_view> extensions);
 // The table that a data file is named after; empty if it has no extension of one.

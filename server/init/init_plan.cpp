@@ -17,6 +17,7 @@
 #include "server/init/shared_ids.h"
 #include "server/init/stream_functions.h"
 #include "server/init/table_loader.h"
+#include "server/init/terraform_sources.h"
 #include "server/init/terraform_tables.h"
 #include "server/settings/aws_settings.h"
 
@@ -38,23 +39,6 @@ std::string first_few(const std::vector<std::string>& names) {
   return names.size() <= kShown ? shown : fmt::format("{} and {} more", shown, names.size() - kShown);
 }
 
-enum class Mention : uint8_t {
-  kNone,
-  kIndirect,  // the file may lead to tables, so it is read; an error in it is only a warning
-  kTable
-};
-
-Mention mention_in(const InitPath& file, std::string_view text) {
-  const auto has = [&](std::string_view word) { return text.find(word) != std::string_view::npos; };
-  const bool is_json = has_extension(file, {".json"});
-  if (mentions_table_type(text) || has("\nKeySchema:") || (is_json && (has("\"KeySchema\"") || has("\"KeyAttributes\""))))
-    return Mention::kTable;
-  const bool may_lead =
-      has("KeySchema") || mentions_nested_stack_type(text) || has("AWS::Include") || has("StartingPosition") ||
-      (file.stem() == "serverless" && (has("resources") || has("constructs") || has("additionalStacks") || has("stream")));
-  return may_lead ? Mention::kIndirect : Mention::kNone;
-}
-
 // A file that has been read, or that would be if the user chose it.
 struct DefinitionSource {
   std::string file;
@@ -65,25 +49,22 @@ struct DefinitionSource {
   std::vector<std::string> warnings;
   bool is_definition = false;  // else it may be a data file
   bool is_service = false;     // the main file of a service of the Serverless Framework
+  bool is_terraform = false;
 };
 
 constexpr size_t kAmbiguousTable = SIZE_MAX;
 
 // The names that data files may have, with the positions of their tables in the plan.
 struct DataFileNames {
-  std::map<std::string, size_t> names, aliases;
+  // `addresses` are the aliases that come from Terraform's modules and keys. Files of other kinds have such names too.
+  std::map<std::string, size_t> names, aliases, addresses;
 
-  void add(const TableDefinition& table, size_t position) {
+  void add(const TableDefinition& table, size_t position, bool is_terraform) {
     names[table.name] = position;
-    for (const std::string& alias : table.aliases) {
-      if (const auto known = aliases.emplace(alias, position).first; known->second != position) known->second = kAmbiguousTable;
+    for (size_t i = 0; i < table.aliases.size(); ++i) {
+      const auto known = (is_terraform && i != 0 ? addresses : aliases).emplace(table.aliases[i], position).first;
+      if (known->second != position) known->second = kAmbiguousTable;
     }
-  }
-
-  std::optional<size_t> find(const std::string& name) const {
-    if (const auto found = names.find(name); found != names.end()) return found->second;
-    if (const auto found = aliases.find(name); found != aliases.end()) return found->second;
-    return std::nullopt;
   }
 };
 
@@ -98,6 +79,7 @@ class InitPlanner {
     read_last_resorts();
     if (PlanResult chosen = choose_tables(); !chosen) return model::Failure(chosen.error());
     if (plan_.tables.empty()) {
+      for (const std::string& remark : unlikely_files_) warn(remark);
       const std::string causes =
           plan_.warnings.empty() ? ", by a template or a request of CreateTable" : ": " + first_few(plan_.warnings);
       return model::Failure(config_.path + ": no table is defined there" + causes);
@@ -142,7 +124,7 @@ class InitPlanner {
       std::ranges::copy_if(far_files_, std::back_inserter(near_files_), is_beside);
       std::erase_if(far_files_, is_beside);
     }
-    if (!terraform_source_.empty() && !has_read_terraform_) warn(terraform_advice(terraform_source_));
+    for (const std::string& warning : terraform_.warnings()) warn(warning);
   }
 
   PlanResult read_path(const std::string& given) {
@@ -151,20 +133,24 @@ class InitPlanner {
     const auto status = std::filesystem::status(path, error);
     if (error) return model::Failure(given + ": " + error.message());
     if (std::filesystem::is_directory(status)) return search(path.has_filename() ? path : path.parent_path(), 0, {});
-    if (has_extension(path, {".tf", ".tofu", ".tfplan"}) || path.filename() == "tfplan")
-      return model::Failure(terraform_advice(path));
+    if (is_terraform_source(path) && !has_extension(path, {".json"})) return model::Failure(terraform_advice(path));
     plan_.inputs.add(path.parent_path() / ".");
     read_source(path, Mention::kTable);
     if (const auto beside = list_project_folder(path.parent_path() / ".", kSearchEntriesMax))
       sibling_files_.insert(beside->files.begin(), beside->files.end());
     if (!sources_.back().error.empty()) return model::Failure(sources_.back().error);
     if (sources_.back().is_definition) return {};
+    if (is_terraform_source(path)) return model::Failure(terraform_advice(path));
     return model::Failure(given + ": neither a template, with Resources, nor a table, with a KeySchema, nor a data model");
   }
 
   // Returns whether the file has tables, or an error about them.
   bool read_source(const InitPath& file, Mention mention, const CdkStack& stack = {}) {
-    TemplateContext context(config_, [this](const std::string& path) { return read_text(path); });
+    plan_.inputs.add(file);
+    // A file that this one refers to may lend any value, so it is not condensed.
+    TemplateContext context(config_, [&](const std::string& path) {
+      return path == file.string() ? read_definition_text(file).text : read_text(path);
+    });
     auto tables = read_definition_file(file.string(), stack.name, environment_, context);
     DefinitionSource& source = sources_.emplace_back();
     source.file = file.string();
@@ -173,7 +159,8 @@ class InitPlanner {
     source.warnings = context.warnings();
     source.foreign_functions = std::move(context.foreign_functions());
     const bool is_broken = context.load(source.file).is_unresolved();
-    has_read_terraform_ = has_read_terraform_ || is_terraform_json(context.load(source.file));
+    source.is_terraform = is_terraform_json(context.load(source.file));
+    if (source.is_terraform) terraform_.add_output(file);
     source.is_definition = tables && !is_broken;
     source.is_service = source.is_definition && file.stem() == "serverless" && is_serverless_service(context.load(source.file));
     if (tables && *tables) {
@@ -201,27 +188,39 @@ class InitPlanner {
 
   // Looks for words first, so that unrelated files are never parsed.
   Mention inspect(const InitPath& file, int depth) {
-    const bool is_terraform = has_extension(file, {".tf", ".tofu"});
-    if (!is_terraform && !has_extension(file, {".json", ".yaml", ".yml", ".template", ".tfstate"})) return Mention::kNone;
+    if (is_terraform_source(file)) terraform_.add_source(file);
+    if (!has_extension(file, {".json", ".yaml", ".yml", ".template", ".tfstate"})) return Mention::kNone;
     std::error_code error;
     const auto size = std::filesystem::file_size(file, error);
     if (!error && size <= kTemplateBytesMax && depth > 0) bytes_ += size;
-    const auto text = read_text(file.string());
-    if (text && *text && !is_terraform) {
+    plan_.inputs.add(file);
+    const auto [text, is_terraform] = read_definition_text(file);
+    if (text && *text) {
       const bool is_last_resort = mentions_terraform_json(**text) || is_jest_configuration(file, **text);
       if (is_last_resort) last_resorts_.push_back(file);
+      if (is_terraform && !is_last_resort) unlikely_files_.push_back(file.string() + ": " + kNoTerraformTable);
       const Mention mention = is_last_resort ? Mention::kNone : mention_in(file, **text);
       if (mention != Mention::kTable && is_single_json_object(**text)) single_objects_.insert(file.string());
       return mention;
     }
-    if (text && *text && terraform_source_.empty() && may_declare_terraform_table(**text)) terraform_source_ = file;
-    if (text && *text) return Mention::kNone;
+    if (is_terraform) single_objects_.insert(file.string());
+    if (is_terraform && !text && text.error().line != 0) return last_resorts_.push_back(file), Mention::kNone;  // an error
     // A template in an unknown encoding still has its keywords in ASCII.
-    if (!text && !error && size <= kTemplateBytesMax && mentions_table_type(read_text_file(file.string()).value_or("")))
-      return Mention::kTable;
-    if (!is_tool_file(file) && (depth == 0 || table_of_data_file(file).empty()))
-      skip_source(file.string(), text ? "it is a broken link" : text.error().text);
+    const bool may_be_template = !text && !is_terraform && !error && size <= kTemplateBytesMax;
+    if (may_be_template && mentions_table_type(read_text_file(file.string()).value_or(""))) return Mention::kTable;
+    const std::string why = text ? "it is a broken link" : text.error().text;
+    if (is_terraform || (!is_tool_file(file) && (depth == 0 || table_of_data_file(file).empty()))) {
+      skip_source(file.string(), why);
+    } else {
+      unlikely_files_.push_back(file.string() + " is not read for tables: " + why);
+    }
     return Mention::kNone;
+  }
+
+  bool stops_search(bool is_over_limit) {
+    if (is_over_limit)
+      warn(config_.path + " has too many files to search them all: give --init the folder or the file of the tables");
+    return is_over_limit;
   }
 
   // `above`: the folder further up that defines tables, if there is one. Then this folder's definitions are only named.
@@ -239,11 +238,8 @@ class InitPlanner {
     }
     if (listed->entries > kSearchEntriesMax) warn(folder.string() + " has too many files, and only some were read");
     for (const InitPath& inner : of_cdk ? std::span<const InitPath>() : std::span(listed->folders)) {
-      if (entries_ > kSearchEntriesMax || bytes_ > kSearchBytesMax) {
-        warn(config_.path + " has too many files to search them all: give --init the folder or the file of the tables");
-      } else if (depth < kSearchDepthMax) {
-        if (PlanResult done = search(inner, depth + 1, *defines ? folder : above); !done) return done;
-      }
+      if (depth == kSearchDepthMax || stops_search(entries_ > kSearchEntriesMax || bytes_ > kSearchBytesMax)) break;
+      if (PlanResult done = search(inner, depth + 1, *defines ? folder : above); !done) return done;
     }
     return {};
   }
@@ -263,7 +259,7 @@ class InitPlanner {
       }
       if (file.filename() == "cdk.json" && std::ranges::none_of(listed.folders, is_cloud_assembly))
         warn(file.string() + " has no cdk.out beside it: run `cdk synth` first");
-      const Mention mention = bytes_ > kSearchBytesMax ? Mention::kNone : inspect(file, depth);
+      const Mention mention = stops_search(bytes_ > kSearchBytesMax) ? Mention::kNone : inspect(file, depth);
       if (mention == Mention::kNone) continue;
       if (above.empty()) {
         defines = read_source(file, mention) || defines;
@@ -333,18 +329,18 @@ class InitPlanner {
         const auto [first, is_new] = source_of_table.emplace(table.name, &source);
         if (!is_new) {
           if (PlanResult same = skip_duplicate(table, source, *first->second); !same) return same;
-          names_in_folder_[InitPath(source.file).parent_path()].add(table, all_names_.names[table.name]);
+          names_in_folder_[InitPath(source.file).parent_path()].add(table, all_names_.names[table.name], source.is_terraform);
           continue;
         }
-        all_names_.add(table, plan_.tables.size());
-        names_in_folder_[InitPath(source.file).parent_path()].add(table, plan_.tables.size());
+        all_names_.add(table, plan_.tables.size(), source.is_terraform);
+        names_in_folder_[InitPath(source.file).parent_path()].add(table, plan_.tables.size(), source.is_terraform);
         InitTable& planned = plan_.tables.emplace_back(InitTable{std::move(table), {}, config_.text_columns});
         if (planned.definition.has_own_items) planned.data_files.push_back(source.file);
       }
     }
     for (const DefinitionSource& source : sources_) {
       // Items, one on each line, can look like a broken definition.
-      const bool is_named_after_table = all_names_.find(table_of_data_file(source.file)).has_value();
+      const bool is_named_after_table = find_table(source.file, table_of_data_file(source.file)).has_value();
       if (is_named_after_table && !source.is_definition) continue;
       if (!source.error.empty()) return model::Failure(source.error);
       if (is_named_after_table && source.tables.empty())
@@ -424,6 +420,18 @@ class InitPlanner {
     }
   }
 
+  // Returns the position of the table that `file` is for, if it has that name.
+  std::optional<size_t> find_table(const InitPath& file, const std::string& name) {
+    // The services of one project often have the same logical ids, so the tables beside the file come first.
+    const DataFileNames& beside = names_in_folder_[file.parent_path()];
+    const DataFileNames& all = all_names_;
+    for (const auto* known : {&beside.names, &beside.aliases, &all.names, &all.aliases, &beside.addresses, &all.addresses}) {
+      if (known == &beside.addresses && single_objects_.contains(file.string())) break;  // such as app.json beside module.app
+      if (const auto found = known->find(name); found != known->end()) return found->second;
+    }
+    return std::nullopt;
+  }
+
   void assign_data_files() {
     std::set<std::string> loose_names;
     for (const auto* names : {&all_names_.names, &all_names_.aliases}) {
@@ -433,16 +441,14 @@ class InitPlanner {
     for (const InitPath& file : near_files_) {
       sibling_files_.erase(file);
       const std::string name = table_of_data_file(file);
-      // The services of one project often have the same logical ids, so the tables beside the file come first.
-      std::optional<size_t> table = names_in_folder_[file.parent_path()].find(name);
-      if (!table) table = all_names_.find(name);
+      const std::optional<size_t> table = find_table(file, name);
       if (included_.contains(file.string())) {
         if (table && !parts_.contains(file.string()))
           warn(file.string() + " is not loaded as items, since a definition refers to it");
       } else if (!table) {
         const bool is_unrelated = is_tool_file(file) || single_objects_.contains(file.string());
         if (!name.empty() && (!is_unrelated || loose_names.contains(loose_table_name(name)))) unused.push_back(file.string());
-        if (name.empty() && all_names_.find(table_of_unreadable_file(file)))
+        if (name.empty() && find_table(file, table_of_unreadable_file(file)))
           warn(file.string() + " is not loaded: save its items as .csv, .tsv, .json, .jsonl, .ndjson or .ion");
       } else if (*table == kAmbiguousTable) {
         warn(file.string() + " is not loaded, since several tables are known as " + name + ": name it after one of them");
@@ -453,11 +459,11 @@ class InitPlanner {
     if (!unused.empty())
       warn("these files are not used, since they define no table and are not named after one: " + first_few(unused));
     for (const InitPath& file : sibling_files_) {
-      if (all_names_.find(table_of_data_file(file)) && !included_.contains(file.string()))
+      if (find_table(file, table_of_data_file(file)) && !included_.contains(file.string()))
         warn(file.string() + " is not loaded, since only a file was given: give its folder instead");
     }
     for (const InitPath& file : far_files_) {
-      if (all_names_.find(table_of_data_file(file)) && !included_.contains(file.string()))
+      if (find_table(file, table_of_data_file(file)) && !included_.contains(file.string()))
         warn(file.string() + " is not loaded: data files belong in " + config_.path + ", or beside a file that defines tables");
     }
   }
@@ -475,8 +481,9 @@ class InitPlanner {
   std::map<InitPath, DataFileNames> names_in_folder_;
   std::set<std::string> used_parameters_;
   std::vector<InitPath> last_resorts_;
-  InitPath terraform_source_;  // the first that may lead to a table
-  bool used_stage_ = false, has_read_terraform_ = false;
+  std::vector<std::string> unlikely_files_;  // why each gives no tables, which matters only if no file does
+  TerraformSources terraform_{plan_.inputs};
+  bool used_stage_ = false;
   size_t entries_ = 0, bytes_ = 0, table_count_ = 0;
 };
 

@@ -3,10 +3,14 @@
 
 #include <algorithm>
 #include <array>
+#include <fstream>
 #include <map>
 
 #include "api/imports/encoding.h"
+#include "api/imports/node.h"
+#include "server/init/file_kinds.h"
 #include "server/init/template_node.h"
+#include "server/init/terraform_output.h"
 #include "server/settings/aws_settings.h"
 
 namespace stator::server {
@@ -14,6 +18,17 @@ namespace {
 
 constexpr size_t kAssemblyEntriesMax = 100'000;
 constexpr int kStageDepthMax = 4;
+constexpr size_t kTerraformBytesMax = 256 * 1024 * 1024;
+
+// The first and the last bytes, or all of a short file. Sorting the fields moves Terraform's version to the end.
+std::string sample_of_file(const std::filesystem::path& file, size_t size) {
+  constexpr size_t kEndBytes = 32 * 1024;
+  std::string sample(std::min(size, 2 * kEndBytes), '\0');
+  const auto first = static_cast<std::streamsize>(sample.size() / 2), last = std::ssize(sample) - first;
+  std::ifstream input(file, std::ios::binary);
+  input.read(sample.data(), first).seekg(-last, std::ios::end).read(sample.data() + first, last);
+  return sample;
+}
 
 bool has_entry(const std::filesystem::path& folder, const char* name) {
   std::error_code ignored;
@@ -85,6 +100,34 @@ imports::Result<std::optional<std::string>> read_project_text(const std::string&
   auto text = imports::unicode_text(*bytes);
   if (!text) return model::Failure(text.error());
   return std::optional(std::move(*text));
+}
+
+DefinitionText read_definition_text(const std::filesystem::path& file) {
+  const auto refuse = [](const std::string& why) { return DefinitionText{imports::problem(0, why), true}; };
+  std::error_code error;
+  const size_t size = std::filesystem::file_size(file, error);
+  if (error || has_extension(file, {".yaml", ".yml", ".template"})) return {read_project_text(file.string())};
+  const std::string sample = sample_of_file(file, size);
+  const bool is_state = has_extension(file, {".tfstate"});
+  if (!is_state && !looks_like_terraform_output(sample)) return {read_project_text(file.string())};
+  if (is_binary_terraform_plan(sample)) return refuse("it is a binary plan. Turn it into JSON with `terraform show -json`");
+  if (size > kTerraformBytesMax)
+    return refuse(
+        "a plan or a state may have at most 256 MiB. Plan only the tables with -target, and pass the JSON through "
+        "`jq 'del(.prior_state)'`");
+  const auto bytes = size == 0 ? std::string() : read_text_file(file.string());
+  if (!bytes) return refuse("cannot be read");
+  auto text = imports::unicode_text(*bytes);
+  if (!text) return refuse(text.error().to_string());
+  auto condensed = condense_terraform_json(*text);
+  // The parser of templates accepts more than JSON, such as a comma before a brace.
+  const auto is_nearly_json = [&] {
+    if (size > kTemplateBytesMax || imports::check_json(*text)) return false;
+    const auto parsed = parse_template(*text);
+    return parsed && parsed->is_map();
+  };
+  if (condensed ? !*condensed : is_nearly_json()) return {read_project_text(file.string()), is_state};
+  return {std::move(condensed), true};
 }
 
 model::Result<ProjectFolder, std::string> list_project_folder(const std::filesystem::path& folder, size_t entries_max) {

@@ -13,6 +13,15 @@ namespace stator::server {
 // A TemplateContext::ReadText for regular files of at most kTemplateBytesMax.
 imports::Result<std::optional<std::string>> read_project_text(const std::string& path);
 
+struct DefinitionText {
+  imports::Result<std::optional<std::string>> text;
+  bool is_terraform = false;
+};
+
+// The same for a file that may define tables itself. What Terraform has written may be much larger, and is condensed
+// (server/init/terraform_output.h).
+DefinitionText read_definition_text(const std::filesystem::path& file);
+
 struct ProjectFolder {
   std::vector<std::filesystem::path> files;  // sorted, without hidden ones
   // Sorted. Without hidden ones, links, and those of dependencies, build output and Stator's own data.

@@ -10,6 +10,9 @@
 #include <map>
 #include <set>
 
+#include "model/text.h"
+#include "server/init/shared_ids.h"
+#include "server/init/table_steps.h"
 #include "server/output/terminal.h"
 
 namespace stator::server {
@@ -198,15 +201,85 @@ std::vector<TerraformResource> terraform_resources(const TemplateNode& document)
   for (const char* field : {"planned_values", "values"}) add_module_resources(document[field]["root_module"], resources);
   for (const TemplateNode& resource : document["resources"].elements) {
     const std::string& parent = resource["module"].text;
-    // Each instance copies the address, which only messages use, so its length is limited.
+    // Each instance copies the address, so its length is limited.
     const std::string address =
         fmt::format("{:.200}{}{:.100}.{:.100}", parent, parent.empty() ? "" : ".", resource["type"].text, resource["name"].text);
     for (const TemplateNode& instance : resource["instances"].elements) {
-      if (instance["deposed"].is_null()) resources.push_back({resource, instance["attributes"], address});
+      const std::string& key = instance["index_key"].text;
+      const char* quote = std::ranges::all_of(key, model::is_digit) ? "" : "\"";
+      const std::string index = key.empty() ? "" : fmt::format("[{0}{1}{0}]", quote, key);
+      if (instance["deposed"].is_null()) resources.push_back({resource, instance["attributes"], address + index});
     }
   }
   return resources;
 }
+
+// Modules tend to call their table "this", so the innermost module's name and the keys of for_each count too. For
+// module.shop.module.queue["mail"].aws_dynamodb_table.this[0], that makes this, queue and mail.
+std::vector<std::string> names_in_address(const TerraformResource& resource) {
+  std::vector<std::string> names{resource.header["name"].text};
+  std::string_view previous_word;
+  bool is_key = true;
+  for (const std::string_view part : model::split(resource.address, '"')) {
+    is_key = !is_key;
+    if (is_key) {
+      names.emplace_back(part);
+      continue;
+    }
+    for (const std::string_view word : model::split(part, '.')) {
+      if (std::exchange(previous_word, word) == "module") names = {names.front(), std::string(word.substr(0, word.find('[')))};
+    }
+  }
+  names.erase(std::remove(names.begin() + 1, names.end(), std::string(names.front())), names.end());
+  return names;
+}
+
+// A plan also calls tags_all unknown if there are no tags at all.
+bool lacks_unknown_tags(const TemplateNode& document, const TerraformValue& table) {
+  const auto is_unknown = [](const TemplateNode& tag) { return tag.text == "true"; };
+  const auto has_default_tags = [](const TemplateNode& provider) { return !provider["expressions"]["default_tags"].is_null(); };
+  return table["tags"].is_unknown() || std::ranges::any_of(table.unknown["tags"].elements, is_unknown) ||
+         (table["tags_all"].is_unknown() &&
+          std::ranges::any_of(document["configuration"]["provider_config"].elements, has_default_tags));
+}
+
+// A name is unique only in a region and an account, and a plan can span several. Tables of one name become one.
+class TerraformTableList {
+ public:
+  explicit TerraformTableList(TemplateContext& context) : context_(context) {}
+
+  model::Result<void, std::string> add(TableDefinition table, const TerraformValue& resource) {
+    const std::string parameter = resource.path + ".name";
+    if (const std::string* name = firsts_.contains(table.name) ? context_.given(parameter) : nullptr) rename_table(table, *name);
+    const auto [entry, is_new] = firsts_.try_emplace(table.name, First{tables_.size(), resource.path});
+    if (is_new) return tables_.push_back(std::move(table)), model::Result<void, std::string>();
+    TableDefinition& first = tables_[entry->second.position];
+    const auto keys = [](const TableDefinition& one) { return state_of_definition(one).keys_of(one.request); };
+    const std::string both = fmt::format("{} and {} are both named {}", entry->second.address, resource.path, table.name);
+    const std::string remedy = "rename the second with --init-parameter " + shell_quoted(parameter + "=NAME");
+    if (keys(first) != keys(table))
+      return model::Failure(context_.message(resource.known.place, both + ", and have different keys: " + remedy));
+    if (!have_same_settings(first, table))
+      context_.warn(resource.known.place, both + ", and the settings of the first are used. To have both, " + remedy);
+    for (std::string& alias : table.aliases) {
+      if (std::ranges::count(first.aliases, alias) == 0) first.aliases.push_back(std::move(alias));
+    }
+    return {};
+  }
+
+  bool empty() const { return tables_.empty(); }
+  std::vector<TableDefinition> take() { return std::move(tables_); }
+
+ private:
+  struct First {
+    size_t position = 0;
+    std::string address;
+  };
+
+  TemplateContext& context_;
+  std::vector<TableDefinition> tables_;
+  std::map<std::string, First> firsts_;  // by name
+};
 
 }  // namespace
 
@@ -224,7 +297,7 @@ TableDefinitions read_terraform_tables(const TemplateNode& document, TemplateCon
   for (const TemplateNode& change : document["resource_changes"].elements) {
     if (change["deposed"].is_null()) unknown[change["address"].text] = change["change"]["after_unknown"];
   }
-  std::vector<TableDefinition> tables;
+  TerraformTableList tables(context);
   for (const TerraformResource& resource : terraform_resources(document)) {
     const std::string& type = resource.header["type"].text;
     if (resource.header["mode"].text != "managed" || !type.starts_with("aws_dynamodb_")) continue;
@@ -232,28 +305,32 @@ TableDefinitions read_terraform_tables(const TemplateNode& document, TemplateCon
       context.warn(resource.header.place, resource.address + " is ignored: only aws_dynamodb_table is read");
       continue;
     }
+    if (!resource.values.is_map()) {
+      const char* remedy = " has no attributes, as in a state of Terraform 0.11: run `terraform refresh`, or make a plan";
+      return model::Failure(context.message(resource.header.place, resource.address + remedy));
+    }
     const TerraformValue values{resource.values, unknown[resource.address], resource.address};
     auto table = TerraformTable(values, context).define();
-    if (!context.charge(resource.header["name"].cost(), resource.header.place))
+    if (!context.charge(resource.header["name"].cost() + resource.address.size(), resource.header.place))
       return model::Failure(context.message(context.overrun()));
     if (!table) return model::Failure(table.error());
-    table->aliases.push_back(resource.header["name"].text);
-    tables.push_back(std::move(*table));
+    if (lacks_unknown_tags(document, values))
+      context.warn(resource.values.place, resource.address + " lacks the tags that are not known until the plan is applied");
+    table->aliases = names_in_address(resource);
+    if (auto added = tables.add(std::move(*table), values); !added) return model::Failure(added.error());
   }
-  return tables;
+  if (tables.empty()) context.warn({document.place.file}, kNoTerraformTable);
+  return tables.take();
+}
+
+bool declares_terraform_table(std::string_view text) {
+  return text.find("resource \"aws_dynamodb_table\"") != text.npos || text.find("\"aws_dynamodb_table\":") != text.npos ||
+         text.find("/dynamodb-table/aws\"") != text.npos;
 }
 
 bool may_declare_terraform_table(std::string_view text) {
   return text.find("\"aws_dynamodb_table\"") != text.npos || text.starts_with("module \"") ||
          text.find("\nmodule \"") != text.npos;
-}
-
-std::string terraform_advice(const std::filesystem::path& file) {
-  return fmt::format(
-      "{0} is skipped, since only Terraform's JSON is read. Make it with `cd {1} && {2} init && {2} plan -out=tfplan && "
-      "{2} show -json tfplan > plan.json`",
-      file.string(), shell_quoted(file.has_parent_path() ? file.parent_path().string() : "."),
-      file.extension() == ".tofu" ? "tofu" : "terraform");
 }
 
 }  // namespace stator::server

@@ -1,7 +1,9 @@
 """--init reads what Terraform has made of tests/data/terraform, and what `stator export` has made of that."""
 
 import json
+import os
 import subprocess
+import time
 
 import pytest
 from harness.init_project import Project, stack
@@ -58,6 +60,130 @@ def test_a_state_beside_other_definitions_is_read_only_if_it_is_named(tmp_path):
     project = project_with(tmp_path, "terraform.tfstate").write({"infra/template.yaml": stack()})
     assert project.names() == ["Orders"] and "terraform.tfstate is skipped" in project.warnings
     assert project.names("infra/terraform.tfstate") == NAMES
+
+
+def resource(address, name, key="id", **more):
+    values = {"name": name, "billing_mode": "PAY_PER_REQUEST", "hash_key": key, "attribute": [{"name": key, "type": "S"}], **more}
+    label = address.rpartition("aws_dynamodb_table.")[2].partition("[")[0]
+    return {"address": address, "mode": "managed", "type": "aws_dynamodb_table", "name": label, "values": values}
+
+
+def plan_of(*resources, **more):
+    planned = {"root_module": {"child_modules": [{"resources": [one]} for one in resources]}}
+    return {"format_version": "1.2", "terraform_version": "1.11.4", "planned_values": planned, **more}
+
+
+WEST, EAST = "module.west.aws_dynamodb_table.this", "module.east.aws_dynamodb_table.this"
+PLAN = plan_of(resource(WEST, "users"))
+
+
+def test_a_table_of_several_regions_is_created_once(tmp_path):
+    def project(**east):
+        return Project(tmp_path).write({"plan.json": plan_of(resource(WEST, "users", region="a"), resource(EAST, "users", **east))})
+
+    same = project(region="b")
+    assert (same.names(), same.warnings) == (["users"], "")
+    tagged = project(tags={"region": "b"})
+    assert tagged.names() == ["users"] and f"{WEST} and {EAST} are both named users, and the settings of the first" in tagged.warnings
+    assert f"have different keys: rename the second with --init-parameter {EAST}.name=NAME" in project(key="other").error()
+    assert project(key="other").names("--init-parameter", f"{EAST}.name=east") == ["east", "users"]
+
+
+@pytest.mark.parametrize("encoding, sort_keys", [("utf-8", False), ("utf-16", True)])
+def test_only_the_tables_of_a_large_plan_count(tmp_path, encoding, sort_keys):
+    others = [{"address": "aws_iam_policy.p", "mode": "managed", "type": "aws_iam_policy", "values": {"policy": "x" * 5000}}] * 1000
+    deleted = resource("aws_dynamodb_table.old", "old")
+
+    def write(table):
+        plan = plan_of(*others, table, prior_state={"values": {"root_module": {"resources": [*others, deleted]}}})
+        text = json.dumps(plan, indent=1, sort_keys=sort_keys)
+        (tmp_path / "infra/plan.json").write_bytes(text.encode(encoding))
+        return text
+
+    (tmp_path / "infra").mkdir()
+    write(resource(WEST, "users"))
+    assert Project(tmp_path).names() == Project(tmp_path).names("infra/plan.json") == ["users"]
+    text = write(resource(WEST, "users", billing_mode="WRONG"))
+    assert f"plan.json:{text[: text.index('WRONG')].count(chr(10)) + 1}:" in Project(tmp_path).error()
+
+
+UNUSABLE = [
+    ("old.tfstate", {"version": 3, "terraform_version": "0.11.14", "serial": 1, "modules": []}, "format 3", "terraform plan"),
+    ("terraform.tfstate", "", "it is empty", "terraform plan"),
+    ("terraform.tfstate", {"serial": 1, "encrypted_data": "AAAA", "encryption_version": "v0"}, "encrypted", "tofu show"),
+    ("plan.json", '{"@module":"terraform.ui","type":"version"}\n{"@module":"terraform.ui"}\n', "it is a log", "terraform show"),
+    ("plan.json", {"format_version": "1.0"}, "an empty state", "terraform show"),
+    ("plan.json", "PK\3\4" + "\0" * 26 + "tfplan", "a binary plan", "terraform show"),
+    ("plan.json", json.dumps(PLAN)[:80], "not valid JSON", "terraform show"),
+]
+
+
+@pytest.mark.parametrize("name, content, reason, remedy", UNUSABLE, ids=[case[2] for case in UNUSABLE])
+def test_a_file_that_cannot_be_used_is_named(tmp_path, name, content, reason, remedy):
+    project = Project(tmp_path).write({f"infra/{name}": content})
+    messages = [project.error(), project.error(f"infra/{name}")]
+    assert project.write({"other/plan.json": PLAN}).names() == ["users"]
+    for message in [*messages, project.warnings]:
+        assert f"infra/{name}" in message and reason in message and remedy in message
+
+
+def test_a_plan_that_has_lost_tables_is_an_error(tmp_path):
+    project = Project(tmp_path).write({"a.json": PLAN, "b.json": json.dumps(PLAN)[:-30]})
+    assert "b.json:1: it is not valid JSON" in project.error()
+
+
+@pytest.mark.parametrize(
+    "name, content, reason",
+    [
+        ("plan.json", plan_of(), "infra/plan.json: it has no aws_dynamodb_table"),
+        ("model.json", "[" + " " * 2**22 + "]", "infra/model.json is not read for tables"),
+        ("tfplan", "PK", "infra/tfplan is skipped"),
+        ("cdk.tf.json", {"resource": {"aws_dynamodb_table": {}}}, "infra/cdk.tf.json is skipped"),
+    ],
+    ids=["no table", "too large", "binary", "configuration"],
+)
+def test_the_error_without_tables_names_each_candidate(tmp_path, name, content, reason):
+    assert reason in Project(tmp_path).write({f"infra/{name}": content}).error()
+
+
+@pytest.mark.parametrize("changed", ["dev/main.tf", "dev/dev.tfvars", "modules/table/main.tf"])
+def test_a_plan_is_compared_with_its_own_sources(tmp_path, changed):
+    caller = 'module "west" {\n  source = "../modules/table"\n}\n'
+    files = {"dev/main.tf": caller, "dev/dev.tfvars": "", "modules/table/main.tf": 'resource "aws_dynamodb_table" "this" {}'}
+    project = Project(tmp_path).write(files | {"network/main.tf": 'module "vpc" {}', "dev/plan.json": PLAN})
+    later = (time.time() + 60,) * 2
+    os.utime(tmp_path / "network/main.tf", later)
+    assert (project.names(), project.warnings) == (["users"], "")
+    os.utime(tmp_path / changed, later)
+    for path in (".", "dev", "dev/plan.json"):
+        assert project.names(path) == ["users"]
+        assert project.warnings.startswith(f"dev/plan.json is older than {changed}") and "cd dev && terraform" in project.warnings
+    project.write({"prod/main.tf": caller}).names()
+    assert "prod/main.tf is skipped" in project.warnings and "modules/table/main.tf is skipped" not in project.warnings
+
+
+def test_data_files_are_named_after_modules_and_keys(own_server, tmp_path):
+    plan = plan_of(
+        resource("module.shop.module.users.aws_dynamodb_table.this[0]", "prod-users"),
+        resource('module.queue["mail"].aws_dynamodb_table.this', "prod-mail"),
+        resource('module.queue["post"].aws_dynamodb_table.this', "prod-post"),
+        resource("module.app.aws_dynamodb_table.post", "prod-app"),
+    )
+    files = {f"{name}.csv": f"id\n{name}\n" for name in ("users", "mail", "post", "queue")}
+    project = Project(tmp_path).write(files | {"plan.json": plan, "app.json": {"name": "no item"}})
+    client = own_server(args=["--init", tmp_path]).client()
+    found = {name: [item["id"]["S"] for item in client.scan(TableName=name)["Items"]] for name in project.names()}
+    assert found == {"prod-users": ["users"], "prod-mail": ["mail"], "prod-post": [], "prod-app": ["post"]}
+    assert "queue.csv is not loaded, since several tables are known as queue" in project.warnings
+
+
+def test_unknown_tags_get_a_warning(tmp_path):
+    changes = [{"address": WEST, "type": "aws_dynamodb_table", "change": {"after_unknown": {"tags_all": True}}}]
+    project = Project(tmp_path).write({"plan.json": PLAN | {"resource_changes": changes}})
+    assert (project.names(), project.warnings) == (["users"], "")
+    configuration = {"provider_config": {"aws": {"expressions": {"default_tags": [{}]}}}}
+    project.write({"plan.json": PLAN | {"resource_changes": changes, "configuration": configuration}}).names()
+    assert f"{WEST} lacks the tags that are not known" in project.warnings
 
 
 def test_a_jest_configuration_is_a_last_resort_too(tmp_path):

@@ -18,8 +18,7 @@ MAY_SEARCH_TEXT = {
     "api/operations/items/search_vector_text.cpp": "it reads a vector in one pass, and a test compares it with the parser",
     "api/access/policy/policy_reader.cpp": "finds the line of an error, which the parser does not keep",
     "api/json_edit.h": "is the one place that joins objects",
-    "server/init/init_plan.cpp": "guesses the kinds of a project's files, which need not be JSON",
-    "server/init/file_kinds.cpp": "likewise",
+    "server/init/file_kinds.cpp": "guesses the kinds of a project's files, which need not be JSON",
     "server/init/terraform_tables.cpp": "likewise",
     "server/serve/bucket_rules.cpp": "reads TOML",
 }
