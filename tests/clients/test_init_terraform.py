@@ -103,7 +103,7 @@ def test_only_the_tables_of_a_large_plan_count(tmp_path, encoding, sort_keys):
     (tmp_path / "infra").mkdir()
     write(resource(WEST, "users"))
     assert Project(tmp_path).names() == Project(tmp_path).names("infra/plan.json") == ["users"]
-    text = write(resource(WEST, "users", billing_mode="WRONG"))
+    text = write(resource(WEST, "users", deletion_protection_enabled="WRONG"))
     assert f"plan.json:{text[: text.index('WRONG')].count(chr(10)) + 1}:" in Project(tmp_path).error()
 
 

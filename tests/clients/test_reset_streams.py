@@ -189,11 +189,17 @@ def test_a_running_consumer_gets_the_new_stream_and_nothing_of_the_reset(own_ser
 
 
 def test_a_table_that_has_split_since_its_load_is_loaded_again(own_server, tmp_path):
-    shop = Shop(own_server, tmp_path, "--split-size", "1", text="x" * 15_000)
+    shop = Shop(own_server, tmp_path, "--cores", "3", "--split-load", "2")
     shop.put("earlier")
     assert shop.reset_in_place()
-    shop.put("large", "x" * 300_000)
-    wait_until(lambda: len(shop.shards()) == 3, "the partition has split")
-    assert sorted(names(shop.records())) == ["large", *SEEDS]
+
+    def has_split():
+        for name in SEEDS[::6]:
+            shop.client.get_item(TableName="Orders", Key=key(name), ConsistentRead=True)
+        return len(shop.shards()) >= 3
+
+    wait_until(has_split, "the partition has split")
+    shop.put("new")
+    assert sorted(names(shop.records())) == ["new", *SEEDS]
     assert not shop.reset_in_place()
     assert sorted(names(shop.records())) == SEEDS
