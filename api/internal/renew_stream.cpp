@@ -10,7 +10,7 @@
 namespace stator::api {
 namespace {
 
-struct RenewStreamRequest : Request {
+struct RenewStreamRequest : LocalRequest {
   model::Stamp seed_end;
 };
 
@@ -48,7 +48,7 @@ constinit const RecordOperation kEndStream("EndStream", kRenewalInput, true, ref
 constinit const RecordOperation kRenewStream("RenewStream", kRenewalInput, true, refuse_renewal_json, evaluate_stream_renewal);
 
 TypedCall end_stream_call(std::string table) {
-  Request request;
+  LocalRequest request;
   request.table_name = std::move(table);
   return typed_call(kEndStream, std::move(request));
 }

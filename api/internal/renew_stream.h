@@ -10,6 +10,9 @@
 
 namespace stator::api {
 
+// A request that never leaves its node, so that its operation needs no codec.
+struct LocalRequest : Request {};
+
 extern const RecordOperation kEndStream;
 extern const RecordOperation kRenewStream;
 

@@ -1,7 +1,9 @@
 // Finds codecs in the registry.
 #include "api/wire/codec.h"
 #include <unordered_map>
+#include "api/internal/renew_stream.h"
 #include "api/registry/registered_operation.h"
+#include "model/assert.h"
 
 namespace stator::api::wire {
 namespace {
@@ -24,8 +26,9 @@ const Codec* find_codec(const Operation& operation) {
 }
 
 Result<void> check_request(const Request& request) {
+  if (dynamic_cast<const LocalRequest*>(&request) != nullptr) return {};
   const Codec* codec = find_codec(*request.operation);
-  if (codec == nullptr) return {};  // no other node can send it
+  STATOR_ASSERT(codec != nullptr, "the operation has a codec");
   auto decoded = codec->request.decode(*request.operation, codec->request.encode(request, {}), request.region);
   if (!decoded) return Failure(std::move(decoded).error());
   return {};

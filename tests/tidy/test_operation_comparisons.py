@@ -11,7 +11,7 @@ from source_tree import LAYERS, code, text
 
 COMPARISONS_MAX = 15
 # Several operations share each of these types, and a new one joins them without a change to the code that casts.
-SHARED_REQUESTS = {"BatchRequest", "ResourcePolicyRequest", "StatementListRequest", "StatementRequest", "WriteRequest"}
+SHARED_REQUESTS = {"BatchRequest", "LocalRequest", "ResourcePolicyRequest", "StatementListRequest", "StatementRequest", "WriteRequest"}
 
 
 @functools.cache
