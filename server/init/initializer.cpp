@@ -300,16 +300,6 @@ InitResult initialize_table(client::ClusterApi& api, const InitTable& planned, c
   return result;
 }
 
-InitResult delete_all_triggers(client::ClusterApi& api) {
-  const auto triggers = consumers::list_triggers(api);
-  if (!triggers) return model::Failure(triggers.error().message);
-  for (const api::Trigger& trigger : *triggers) {
-    const auto deleted = api.call("DeleteTrigger", object_with("TriggerName", trigger.name));
-    if (!deleted && deleted.error().type != kNoSuchTable) return model::Failure(deleted.error().message);
-  }
-  return {};
-}
-
 }  // namespace
 
 InitResult apply_init_plan(const InitPlan& plan, const InitTarget& target) {
@@ -327,6 +317,16 @@ bool has_any_table(const InitTarget& target) {
   const auto api = target.connect(target.stop);
   const auto names = list_all_tables(*api);
   return names && !names->empty();
+}
+
+InitResult delete_all_triggers(client::ClusterApi& api) {
+  const auto triggers = consumers::list_triggers(api);
+  if (!triggers) return model::Failure(triggers.error().message);
+  for (const api::Trigger& trigger : *triggers) {
+    const auto deleted = api.call("DeleteTrigger", object_with("TriggerName", trigger.name));
+    if (!deleted && deleted.error().type != kNoSuchTable) return model::Failure(deleted.error().message);
+  }
+  return {};
 }
 
 InitResult delete_all_tables(const InitTarget& target, const std::vector<std::string>& unlisted) {

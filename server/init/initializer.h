@@ -51,6 +51,8 @@ model::Result<void, std::string> apply_init_plan(const InitPlan& plan, const Ini
 
 bool has_any_table(const InitTarget& target);
 
+model::Result<void, std::string> delete_all_triggers(client::ClusterApi& api);
+
 // Deletes all triggers, tables and consumer groups, whatever protects them, and makes no last backups. `unlisted`: tables that
 // ListTables may leave out.
 model::Result<void, std::string> delete_all_tables(const InitTarget& target, const std::vector<std::string>& unlisted);

@@ -307,18 +307,34 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
   faults_.clear();
   InitLogger logger([&](const std::string& table) { note_loaded_stream(node, table, stop); });
   InitTarget target{connect_in_process(node), logger, node_name_, stop};
-  undo_changes(*current, target);
-  auto result = delete_all_tables(target, names_of_tables(is_being_filled));
+  const auto delete_unkept_tables = [&] {
+    auto deleted = delete_all_tables(target, names_of_tables(is_being_filled));
+    if (!deleted) return deleted;
+    // Only finished ones can be purged.
+    os::Retry retry({kLoadPoll, kLoadPoll}, stop, kTransferTimeout);
+    while (has_running_transfer(changes_.state().get()) && retry.wait()) {
+    }
+    // This fails under a leader of an earlier release, or with a lost partition. Tests can run all the same.
+    if (const auto purged = purge_deleted_tables(target, names_of_tables(is_kept_after_deletion)); !purged)
+      spdlog::warn("reset: streams of deleted tables stay until the next reset: {}", printable(purged.error()));
+    return deleted;
+  };
+  // Their functions would go on writing to the restored tables. The table of the groups stays, for undo_changes() to see.
+  auto result = delete_all_triggers(*target.connect(stop));
   if (!result) return refusal_reply(500, result.error());
-  // Only finished ones can be purged.
-  os::Retry retry({kLoadPoll, kLoadPoll}, stop, kTransferTimeout);
-  while (has_running_transfer(changes_.state().get()) && retry.wait()) {
-  }
-  // This fails under a leader of an earlier release, or with a lost partition. Tests can run all the same.
-  if (const auto purged = purge_deleted_tables(target, names_of_tables(is_kept_after_deletion)); !purged)
-    spdlog::warn("reset: streams of deleted tables stay until the next reset: {}", printable(purged.error()));
+  undo_changes(*current, target);
+  result = delete_unkept_tables();
   // This comes after the triggers and groups of the last test are gone, or they would get the seed records too.
-  result = seeds_.renew_streams(*target.connect(stop), stop);
+  if (result) result = seeds_.renew_streams(*target.connect(stop), stop);
+  // A write while the stream was off has no record, so its table is loaded again. An earlier check would miss the last writes.
+  const auto may_lack_records = [&, state = changes_.state()](const std::string& name) {
+    const model::Table* table = state ? state->find(name) : nullptr;
+    return (table == nullptr || !table->streams.empty()) && !changes_.is_untouched(name);
+  };
+  if (result && std::erase_if(target.kept, may_lack_records) != 0) {
+    seeds_.keep_only(target.kept);
+    result = delete_unkept_tables();
+  }
   if (result) result = apply_init_plan(plan_, target);
   if (!result) return refusal_reply(500, result.error());
   return {200, fmt::format(R"({{"tables":{}}})", plan_.tables.size())};

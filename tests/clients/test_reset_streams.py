@@ -2,6 +2,7 @@
 
 import contextlib
 import subprocess
+import threading
 import time
 
 import pytest
@@ -168,6 +169,30 @@ def test_a_trigger_starts_again_in_each_test(own_server, tmp_path, position):
                 assert sorted(hook.names()) == sorted([name, *(SEEDS if position == "TRIM_HORIZON" else [])])
             hook.events.clear()
             assert shop.reset_in_place()
+
+
+def test_a_write_during_a_reset_has_a_record_or_is_gone(own_server, tmp_path):
+    shop = Shop(own_server, tmp_path)
+
+    def write(done, written):
+        while not done.is_set():
+            body = {"TableName": "Orders", "Item": key(f"late{len(written)}")}
+            written.append(raw_http.call(shop.server.port, "PutItem", body))
+
+    for _ in range(5):
+        done, written = threading.Event(), []
+        writer = threading.Thread(target=write, args=(done, written))
+        writer.start()
+        try:
+            wait_until(lambda so_far=written: so_far, "the first write is done")
+            shop.reset_in_place()
+        finally:
+            done.set()
+            writer.join()
+        assert {item["pk"]["S"] for item in shop.client.scan(TableName="Orders")["Items"]} == set(names(shop.records())) >= set(SEEDS)
+        shop.reset_in_place()
+        assert sorted(names(shop.records())) == SEEDS
+        assert shop.reset_in_place()
 
 
 def test_a_running_consumer_gets_the_new_stream_and_nothing_of_the_reset(own_server, tmp_path):
