@@ -23,6 +23,14 @@ bool has_extension(const std::filesystem::path& file, std::initializer_list<std:
   return std::ranges::count(extensions, model::lower_case(file.extension().string())) != 0;
 }
 
+bool has_definition_extension(const std::filesystem::path& file) {
+  return has_extension(file, {".json", ".yaml", ".yml", ".template", ".tfstate"});
+}
+
+bool is_named_like_plan(const std::filesystem::path& file) {
+  return has_extension(file, {".out", ".tfplan"}) || file.filename().string().starts_with("tfplan");
+}
+
 std::string table_of_data_file(std::filesystem::path file) {
   if (has_extension(file, {".gz", ".zst"})) file.replace_extension();
   return has_extension(file, {".json", ".jsonl", ".ndjson", ".csv", ".tsv", ".ion"}) ? file.stem().string() : "";

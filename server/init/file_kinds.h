@@ -18,6 +18,9 @@ enum class Mention : uint8_t {
 Mention mention_in(const std::filesystem::path& file, std::string_view text);
 
 bool has_extension(const std::filesystem::path& file, std::initializer_list<std::string_view> extensions);
+bool has_definition_extension(const std::filesystem::path& file);
+// Names that are commonly given to `terraform plan -out`. Other files have them too.
+bool is_named_like_plan(const std::filesystem::path& file);
 // The table that a data file is named after; empty if it has no extension of one.
 std::string table_of_data_file(std::filesystem::path file);
 // The same for a file that may have items in a form that cannot be read, such as orders.xlsx or orders.csv.txt.

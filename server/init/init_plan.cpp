@@ -5,11 +5,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 
 #include "model/text.h"
 #include "server/init/definition_file.h"
+#include "server/init/definition_source.h"
 #include "server/init/file_kinds.h"
 #include "server/init/init_updates.h"
 #include "server/init/project_files.h"
@@ -38,35 +40,6 @@ std::string first_few(const std::vector<std::string>& names) {
   const std::string shown = fmt::format("{}", fmt::join(std::span(names).first(std::min(names.size(), kShown)), ", "));
   return names.size() <= kShown ? shown : fmt::format("{} and {} more", shown, names.size() - kShown);
 }
-
-// A file that has been read, or that would be if the user chose it.
-struct DefinitionSource {
-  std::string file;
-  std::string choice;  // the option that chooses it among the stacks of the CDK
-  std::vector<TableDefinition> tables;
-  std::vector<StreamFunction> foreign_functions;
-  std::string error;
-  std::vector<std::string> warnings;
-  bool is_definition = false;  // else it may be a data file
-  bool is_service = false;     // the main file of a service of the Serverless Framework
-  bool is_terraform = false;
-};
-
-constexpr size_t kAmbiguousTable = SIZE_MAX;
-
-// The names that data files may have, with the positions of their tables in the plan.
-struct DataFileNames {
-  // `addresses` are the aliases that come from Terraform's modules and keys. Files of other kinds have such names too.
-  std::map<std::string, size_t> names, aliases, addresses;
-
-  void add(const TableDefinition& table, size_t position, bool is_terraform) {
-    names[table.name] = position;
-    for (size_t i = 0; i < table.aliases.size(); ++i) {
-      const auto known = (is_terraform && i != 0 ? addresses : aliases).emplace(table.aliases[i], position).first;
-      if (known->second != position) known->second = kAmbiguousTable;
-    }
-  }
-};
 
 class InitPlanner {
  public:
@@ -114,17 +87,27 @@ class InitPlanner {
   void read_last_resorts() {
     const bool has_tables = table_count_ != 0;
     const auto is_state = [](const InitPath& file) { return has_extension(file, {".tfstate"}); };
+    const auto supplements = std::ranges::stable_partition(last_resorts_, std::not_fn(is_supplementary));
     const bool has_json = !std::ranges::all_of(last_resorts_, is_state);
+    const bool has_main_json = !std::all_of(last_resorts_.begin(), supplements.begin(), is_state);
+    bool has_main_tables = false;
     for (const InitPath& file : last_resorts_) {
       if (std::ranges::count(sources_, file.string(), &DefinitionSource::file) != 0) continue;
-      const bool is_skipped = has_tables || (has_json && is_state(file));
+      const bool is_main = !is_supplementary(file);
+      const bool is_skipped = has_tables || (is_state(file) && (is_main ? has_main_json : has_json));
       if (is_skipped) warn(file.string() + " is skipped, since other files define tables: name it with --init to read it");
       if (is_skipped || !read_source(file, Mention::kTable)) continue;
+      has_main_tables = has_main_tables || is_main;
+      if (!is_main && has_main_tables) {
+        for (const std::string& warning : make_last_source_yield(sources_)) warn(warning);
+        for (const TableDefinition& table : sources_.back().tables) supplementary_tables_.insert(table.name);
+        if (sources_.back().tables.empty()) continue;
+      }
       const auto is_beside = [&](const InitPath& other) { return other.parent_path() == file.parent_path(); };
       std::ranges::copy_if(far_files_, std::back_inserter(near_files_), is_beside);
       std::erase_if(far_files_, is_beside);
     }
-    for (const std::string& warning : terraform_.warnings()) warn(warning);
+    for (const std::string& warning : terraform_.warnings(last_resorts_)) warn(warning);
   }
 
   PlanResult read_path(const std::string& given) {
@@ -133,7 +116,10 @@ class InitPlanner {
     const auto status = std::filesystem::status(path, error);
     if (error) return model::Failure(given + ": " + error.message());
     if (std::filesystem::is_directory(status)) return search(path.has_filename() ? path : path.parent_path(), 0, {});
-    if (is_terraform_source(path) && !has_extension(path, {".json"})) return model::Failure(terraform_advice(path));
+    if (is_terraform_source(path) && !has_extension(path, {".json"})) {
+      if (const auto plan = read_definition_text(path); !plan.is_terraform || !plan.text)
+        return model::Failure(terraform_advice(path));
+    }
     plan_.inputs.add(path.parent_path() / ".");
     read_source(path, Mention::kTable);
     if (const auto beside = list_project_folder(path.parent_path() / ".", kSearchEntriesMax))
@@ -189,17 +175,24 @@ class InitPlanner {
   // Looks for words first, so that unrelated files are never parsed.
   Mention inspect(const InitPath& file, int depth) {
     if (is_terraform_source(file)) terraform_.add_source(file);
-    if (!has_extension(file, {".json", ".yaml", ".yml", ".template", ".tfstate"})) return Mention::kNone;
+    if (file.filename() == "terragrunt.hcl") unlikely_files_.push_back(terragrunt_advice(file));
+    const bool is_usual = has_definition_extension(file);
+    if (!is_usual && !is_named_like_plan(file)) return Mention::kNone;
     std::error_code error;
     const auto size = std::filesystem::file_size(file, error);
-    if (!error && size <= kTemplateBytesMax && depth > 0) bytes_ += size;
-    plan_.inputs.add(file);
+    if (is_usual && !error && size <= kTemplateBytesMax && depth > 0) bytes_ += size;
+    if (is_usual) plan_.inputs.add(file);
     const auto [text, is_terraform] = read_definition_text(file);
+    if (!is_usual) {
+      if (!is_terraform) return Mention::kNone;  // such as a.out
+      plan_.inputs.add(file);
+      if (!text) return terraform_.add_unusable_plan(file, text.error().text), Mention::kNone;
+    }
     if (text && *text) {
       const bool is_last_resort = mentions_terraform_json(**text) || is_jest_configuration(file, **text);
       if (is_last_resort) last_resorts_.push_back(file);
-      if (is_terraform && !is_last_resort) unlikely_files_.push_back(file.string() + ": " + kNoTerraformTable);
-      const Mention mention = is_last_resort ? Mention::kNone : mention_in(file, **text);
+      if (is_terraform && !is_last_resort) add_unread_source(file.string(), file.string() + ": " + kNoTerraformTable);
+      const Mention mention = is_last_resort || !is_usual ? Mention::kNone : mention_in(file, **text);
       if (mention != Mention::kTable && is_single_json_object(**text)) single_objects_.insert(file.string());
       return mention;
     }
@@ -208,12 +201,7 @@ class InitPlanner {
     // A template in an unknown encoding still has its keywords in ASCII.
     const bool may_be_template = !text && !is_terraform && !error && size <= kTemplateBytesMax;
     if (may_be_template && mentions_table_type(read_text_file(file.string()).value_or(""))) return Mention::kTable;
-    const std::string why = text ? "it is a broken link" : text.error().text;
-    if (is_terraform || (!is_tool_file(file) && (depth == 0 || table_of_data_file(file).empty()))) {
-      skip_source(file.string(), why);
-    } else {
-      unlikely_files_.push_back(file.string() + " is not read for tables: " + why);
-    }
+    if (file.filename() != "package-lock.json") skip_source(file.string(), text ? "it is a broken link" : text.error().text);
     return Mention::kNone;
   }
 
@@ -238,6 +226,8 @@ class InitPlanner {
     }
     if (listed->entries > kSearchEntriesMax) warn(folder.string() + " has too many files, and only some were read");
     for (const InitPath& inner : of_cdk ? std::span<const InitPath>() : std::span(listed->folders)) {
+      if (depth == kSearchDepthMax)
+        unlikely_files_.push_back(inner.string() + " is too deep to be searched: name it with --init to read it");
       if (depth == kSearchDepthMax || stops_search(entries_ > kSearchEntriesMax || bytes_ > kSearchBytesMax)) break;
       if (PlanResult done = search(inner, depth + 1, *defines ? folder : above); !done) return done;
     }
@@ -272,10 +262,15 @@ class InitPlanner {
     return defines;
   }
 
-  void skip_source(const std::string& file, const std::string& why) {
+  // The warning is left out if the file turns out to be named after a table.
+  void add_unread_source(const std::string& file, std::string warning) {
     DefinitionSource& source = sources_.emplace_back();
     source.file = file;
-    source.warnings.push_back(file + " is not read for tables: " + why);
+    source.warnings.push_back(std::move(warning));
+  }
+
+  void skip_source(const std::string& file, const std::string& why) {
+    add_unread_source(file, file + " is not read for tables: " + why);
   }
 
   model::Result<bool, std::string> read_cloud_assembly(const InitPath& folder, const InitPath& above) {
@@ -312,7 +307,8 @@ class InitPlanner {
   }
 
   PlanResult choose_tables() {
-    const std::vector<DefinitionSource> parts = take_included_sources();
+    const std::vector<DefinitionSource> parts = take_included_sources(sources_, included_);
+    for (const DefinitionSource& part : parts) parts_.insert(part.file);
     std::ranges::stable_partition(sources_, [](const DefinitionSource& source) { return is_default_template(source.file); });
     std::vector<ServiceTable> of_services;
     for (DefinitionSource& source : sources_) {
@@ -349,16 +345,6 @@ class InitPlanner {
     }
     warn_of_unused_parts(parts);
     return {};
-  }
-
-  // A file that another one refers to counts only as a part of that one. A service that lends a value is still a service.
-  std::vector<DefinitionSource> take_included_sources() {
-    const auto rest = std::ranges::stable_partition(
-        sources_, [&](const DefinitionSource& source) { return source.is_service || !included_.contains(source.file); });
-    std::vector<DefinitionSource> parts(std::make_move_iterator(rest.begin()), std::make_move_iterator(rest.end()));
-    sources_.erase(rest.begin(), rest.end());
-    for (const DefinitionSource& part : parts) parts_.insert(part.file);
-    return parts;
   }
 
   void warn_of_unused_parts(const std::vector<DefinitionSource>& parts) {
@@ -432,6 +418,19 @@ class InitPlanner {
     return std::nullopt;
   }
 
+  // A file may be named like a module, or like a table of a supplementary file, by chance. It must then not stop the start.
+  void add_data_file(InitTable& planned, const InitPath& file, const std::string& name) {
+    const bool is_by_module = !all_names_.names.contains(name) && !all_names_.aliases.contains(name) &&
+                              !names_in_folder_[file.parent_path()].aliases.contains(name);
+    if (is_by_module || supplementary_tables_.contains(planned.definition.name)) {
+      plan_.inputs.add(file);
+      DataFileRemarks remarks;
+      if (const auto checked = check_data_files({planned.definition, {file.string()}, planned.text_columns}, remarks); !checked)
+        return warn(checked.error() + "; the file is not loaded into " + planned.definition.name);
+    }
+    planned.data_files.push_back(file.string());
+  }
+
   void assign_data_files() {
     std::set<std::string> loose_names;
     for (const auto* names : {&all_names_.names, &all_names_.aliases}) {
@@ -453,7 +452,7 @@ class InitPlanner {
       } else if (*table == kAmbiguousTable) {
         warn(file.string() + " is not loaded, since several tables are known as " + name + ": name it after one of them");
       } else {
-        plan_.tables[*table].data_files.push_back(file.string());
+        add_data_file(plan_.tables[*table], file, name);
       }
     }
     if (!unused.empty())
@@ -481,6 +480,7 @@ class InitPlanner {
   std::map<InitPath, DataFileNames> names_in_folder_;
   std::set<std::string> used_parameters_;
   std::vector<InitPath> last_resorts_;
+  std::set<std::string> supplementary_tables_;
   std::vector<std::string> unlikely_files_;  // why each gives no tables, which matters only if no file does
   TerraformSources terraform_{plan_.inputs};
   bool used_stage_ = false;

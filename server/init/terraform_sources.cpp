@@ -58,6 +58,16 @@ std::string terraform_advice(const std::filesystem::path& file) {
          plan_commands(file, file.parent_path(), "plan.json");
 }
 
+std::string terragrunt_advice(const std::filesystem::path& file) {
+  return file.string() + " is skipped, since only the JSON of a plan or a state is read. Make it with " +
+         "`terragrunt plan -out=tfplan && terragrunt show -json tfplan > plan.json`";
+}
+
+bool is_supplementary(const std::filesystem::path& file) {
+  std::error_code error;
+  return !has_definition_extension(file) || (std::filesystem::file_size(file, error) > kTemplateBytesMax && !error);
+}
+
 const TerraformSources::Module& TerraformSources::module_in(const std::filesystem::path& folder) {
   const auto [entry, is_new] = modules_.try_emplace(folder);
   Module& found = entry->second;
@@ -110,7 +120,7 @@ std::string TerraformSources::outdated_warning(const std::filesystem::path& outp
   return {};
 }
 
-std::vector<std::string> TerraformSources::warnings() {
+std::vector<std::string> TerraformSources::warnings(const std::vector<std::filesystem::path>& readable) {
   const std::vector<std::filesystem::path> searched(searched_.begin(), searched_.end());
   std::vector<std::string> texts;
   std::set<std::filesystem::path> covered;
@@ -134,6 +144,15 @@ std::vector<std::string> TerraformSources::warnings() {
     // A module from a registry may have tables too. One such guess is enough, and none is needed beside a plan.
     if ((outputs_.empty() && texts.empty()) || std::ranges::any_of(with_called({folder}), has_table))
       texts.push_back(terraform_advice(lead));
+  }
+  // The usual commands leave a binary plan beside its JSON, where it needs no warning.
+  std::set<std::filesystem::path> planned;
+  for (const std::filesystem::path& file : readable) {
+    if (!has_extension(file, {".tfstate"})) planned.insert(file.parent_path());
+  }
+  for (const auto& [file, why] : unusable_plans_) {
+    if (!planned.contains(file.parent_path()) && std::ranges::count(texts, terraform_advice(file)) == 0)
+      texts.push_back(fmt::format("{} is skipped: {}", file.string(), why));
   }
   return texts;
 }

@@ -16,6 +16,10 @@ namespace stator::server {
 bool is_terraform_source(const std::filesystem::path& file);
 // Says that `file` is not read, and which commands make the JSON for its folder.
 std::string terraform_advice(const std::filesystem::path& file);
+std::string terragrunt_advice(const std::filesystem::path& file);
+// Whether a plan or a state is large, or has an unusual name. Earlier releases did not read those, so they must not break a
+// project that works without them.
+bool is_supplementary(const std::filesystem::path& file);
 
 class TerraformSources {
  public:
@@ -26,7 +30,9 @@ class TerraformSources {
   void add_source(const std::filesystem::path& file) { searched_.insert(file.parent_path()); }
   // A plan or a state that has been read.
   void add_output(const std::filesystem::path& file) { outputs_.push_back(file); }
-  std::vector<std::string> warnings();
+  void add_unusable_plan(const std::filesystem::path& file, const std::string& why) { unusable_plans_[file] = why; }
+  // `readable`: the plans and states that were found, whether they were used or not.
+  std::vector<std::string> warnings(const std::vector<std::filesystem::path>& readable);
 
  private:
   struct Module {
@@ -44,6 +50,7 @@ class TerraformSources {
   FileVersions& inputs_;
   std::set<std::filesystem::path> searched_;  // folders
   std::vector<std::filesystem::path> outputs_;
+  std::map<std::filesystem::path, std::string> unusable_plans_;  // with the reasons
   std::map<std::filesystem::path, Module> modules_;
 };
 

@@ -214,23 +214,20 @@ std::vector<TerraformResource> terraform_resources(const TemplateNode& document)
   return resources;
 }
 
-// Modules tend to call their table "this", so the innermost module's name and the keys of for_each count too. For
-// module.shop.module.queue["mail"].aws_dynamodb_table.this[0], that makes this, queue and mail.
+// Modules tend to call their table "this", so the innermost module's name counts too. For
+// module.shop.module.queue["mail"].aws_dynamodb_table.this[0], that makes this and queue.
 std::vector<std::string> names_in_address(const TerraformResource& resource) {
   std::vector<std::string> names{resource.header["name"].text};
-  std::string_view previous_word;
+  std::string_view previous_word, innermost;
   bool is_key = true;
   for (const std::string_view part : model::split(resource.address, '"')) {
     is_key = !is_key;
-    if (is_key) {
-      names.emplace_back(part);
-      continue;
-    }
+    if (is_key) continue;
     for (const std::string_view word : model::split(part, '.')) {
-      if (std::exchange(previous_word, word) == "module") names = {names.front(), std::string(word.substr(0, word.find('[')))};
+      if (std::exchange(previous_word, word) == "module") innermost = word.substr(0, word.find('['));
     }
   }
-  names.erase(std::remove(names.begin() + 1, names.end(), std::string(names.front())), names.end());
+  if (!innermost.empty() && innermost != names.front()) names.emplace_back(innermost);
   return names;
 }
 

@@ -138,9 +138,11 @@ def test_a_plan_that_has_lost_tables_is_an_error(tmp_path):
         ("plan.json", plan_of(), "infra/plan.json: it has no aws_dynamodb_table"),
         ("model.json", "[" + " " * 2**22 + "]", "infra/model.json is not read for tables"),
         ("tfplan", "PK", "infra/tfplan is skipped"),
+        ("terragrunt.hcl", "", "terragrunt show -json"),
+        ("b/c/d/e/f/g/plan.json", PLAN, "infra/b/c/d/e/f/g is too deep"),
         ("cdk.tf.json", {"resource": {"aws_dynamodb_table": {}}}, "infra/cdk.tf.json is skipped"),
     ],
-    ids=["no table", "too large", "binary", "configuration"],
+    ids=["no table", "too large", "binary", "terragrunt", "too deep", "configuration"],
 )
 def test_the_error_without_tables_names_each_candidate(tmp_path, name, content, reason):
     assert reason in Project(tmp_path).write({f"infra/{name}": content}).error()
@@ -162,7 +164,7 @@ def test_a_plan_is_compared_with_its_own_sources(tmp_path, changed):
     assert "prod/main.tf is skipped" in project.warnings and "modules/table/main.tf is skipped" not in project.warnings
 
 
-def test_data_files_are_named_after_modules_and_keys(own_server, tmp_path):
+def test_data_files_are_named_after_modules(own_server, tmp_path):
     plan = plan_of(
         resource("module.shop.module.users.aws_dynamodb_table.this[0]", "prod-users"),
         resource('module.queue["mail"].aws_dynamodb_table.this', "prod-mail"),
@@ -173,8 +175,42 @@ def test_data_files_are_named_after_modules_and_keys(own_server, tmp_path):
     project = Project(tmp_path).write(files | {"plan.json": plan, "app.json": {"name": "no item"}})
     client = own_server(args=["--init", tmp_path]).client()
     found = {name: [item["id"]["S"] for item in client.scan(TableName=name)["Items"]] for name in project.names()}
-    assert found == {"prod-users": ["users"], "prod-mail": ["mail"], "prod-post": [], "prod-app": ["post"]}
+    assert found == {"prod-users": ["users"], "prod-mail": [], "prod-post": [], "prod-app": ["post"]}
     assert "queue.csv is not loaded, since several tables are known as queue" in project.warnings
+
+
+def test_a_file_that_is_named_like_a_module_or_a_key_by_chance_is_not_loaded(tmp_path):
+    plan = plan_of(resource(WEST, "users"), resource('aws_dynamodb_table.t["dev"]', "orders"))
+    project = Project(tmp_path).write({"plan.json": plan, "dev.json": [{"Key": "a"}], "west.json": [{"Key": "a"}]})
+    assert project.names() == ["orders", "users"]
+    assert "the file is not loaded into users" in project.warnings and "not named after one: dev.json" in project.warnings
+
+
+@pytest.mark.parametrize("main", ["plan.json", "terraform.tfstate"])
+@pytest.mark.parametrize("name, padding", [("a/plan.json", 2**22), ("a/plan.out", 0)])
+def test_a_large_or_unusually_named_plan_only_adds_tables(tmp_path, main, name, padding):
+    instances = [{"attributes": resource(WEST, "users")["values"]}]
+    state = {"version": 4, "terraform_version": "1.11.4", "resources": [resource(WEST, "users") | {"instances": instances}]}
+    other = json.dumps(plan_of(resource(WEST, "users", key="other"), resource(EAST, "more"), prior_state="x" * padding))
+    files = {main: PLAN if main == "plan.json" else state, name: other, "users.csv": "id\na\n", "a/more.json": [{"Key": "a"}]}
+    project = Project(tmp_path).write(files)
+    assert project.names() == ["more", "users"]
+    assert f"{name}:1: the table users is defined in {main}:1 too" in project.warnings and "not loaded into more" in project.warnings
+    assert project.write({name: other[:-5]}).names() == ["users"]
+    assert name in project.warnings and "not valid JSON" in project.warnings
+
+
+BINARY_PLAN = "PK\3\4" + "\0" * 26 + "tfplan"
+
+
+def test_files_beside_a_usable_plan_are_not_skipped_silently(tmp_path):
+    large = "[" + " " * 2**22 + "]"
+    quiet = {"a/plan.json": PLAN, "a/tfplan": BINARY_PLAN, "a.out": "text", "package-lock.json": large}
+    project = Project(tmp_path).write(quiet)
+    assert (project.names(), project.warnings) == (["users"], "")
+    skipped = {"b/tfplan": BINARY_PLAN, "c/plan.out": BINARY_PLAN, "d/plan.json": plan_of(), "e/template.json": large}
+    assert project.write(skipped).names() == ["users"]
+    assert [project.warnings.count(name) for name in skipped] == [1] * len(skipped)
 
 
 def test_unknown_tags_get_a_warning(tmp_path):
@@ -187,8 +223,12 @@ def test_unknown_tags_get_a_warning(tmp_path):
 
 
 def test_a_jest_configuration_is_a_last_resort_too(tmp_path):
-    table = {"TableName": "Jest", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}], "BillingMode": "PAY_PER_REQUEST",
-             "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}
+    table = {
+        "TableName": "Jest",
+        "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
+        "BillingMode": "PAY_PER_REQUEST",
+        "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}],
+    }
     project = Project(tmp_path).write({"jest-dynalite-config.json": {"tables": [table]}})
     assert project.names() == ["Jest"]
     assert project.write({"infra/template.yaml": stack()}).names() == ["Orders"]
