@@ -34,6 +34,16 @@ void update_floor(ReadFloor& floor, const CallAttempt& attempt, const api::Resul
   if (result.ok() && call.applied_min == ReadFloor::kUnknown && call.is_default_read()) floor.confirm(attempt.floor_epoch);
 }
 
+// The journal applies a write to a strongly consistent table through whoever leads the item's partition by then. That need not be
+// the replica that responds, so its index says nothing.
+void forget_floors_of_journaled_write(const RoutesPtr& routes, const PartitionCall& call) {
+  const cluster::TableRoute* table = routes ? routes->map.find(call.table->name) : nullptr;
+  if (table == nullptr) return;
+  for (const std::string& key : call.keys) {
+    if (PartitionRoute* route = routes->route(table->at(key).id)) route->floor.forget();
+  }
+}
+
 }  // namespace
 
 // A read that two replicas may respond to. Whoever takes the attempt owns it; until then, nobody changes its call.
@@ -217,6 +227,7 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
     return mailbox_->push(attempt);
   }
   attempt->floor_epoch = route->floor.epoch();
+  call->voucher = {};  // that of an earlier attempt is older than the epoch
   // A retry does without the floor, because a leader of an earlier release may have refused the read for having one.
   call->applied_min = attempt->failures == 0 && call->is_default_read() ? route->floor.get() : ReadFloor::kUnknown;
   if (call->applied_min != ReadFloor::kUnknown && suits_followers(*call)) {
@@ -255,8 +266,9 @@ void PartitionCaller::ask_leader(const RoutesPtr& routes, PartitionRoute& route,
   if (attempt->doubtful) call->repeated = true;
   if (leader == peers_->self()) {
     note_asked_node(*attempt, leader);
-    // These routes keep the port, even if the replica moves away before it responds.
-    auto done = [this, attempt, routes, &route](api::Result<api::Answer> result) {
+    // These routes keep the port, even if the replica moves away before it responds. Plain captures would be const, and so be
+    // copied each time that the function is moved.
+    auto done = [this, attempt = attempt, routes = routes, &route](api::Result<api::Answer> result) {
       if (const PartitionPort* port = routes->port(attempt->call->partition))
         update_floor(route.floor, *attempt, result, port->applied.load(std::memory_order_acquire));
       answered(attempt, std::move(result));
@@ -317,7 +329,7 @@ void PartitionCaller::hedge(const std::shared_ptr<ReadRace>& race, model::NodeId
   const model::NodeId leader(known->leader.load(std::memory_order_acquire));
   const PartitionPort* port = routes->port(call->partition);
   const bool followers_may_serve = call->applied_min != ReadFloor::kUnknown && (port == nullptr || !port->voter);
-  // The leader comes first, because it is never behind.
+  // The leader comes first, because it is the least likely to be behind.
   model::NodeId second = leader;
   if (followers_may_serve && (!leader || leader == first || hedges_.is_slow(leader, now))) {
     if (const model::NodeId other = choose_reader(*routes, call->partition, leader, first, now)) second = other;
@@ -340,6 +352,9 @@ void PartitionCaller::answered(const CallAttemptPtr& attempt, api::Result<api::A
   // Who refuses a write because there is too much to do says that nothing was done, and knows nothing of the attempt before.
   if (attempt->doubtful && attempt->call->writes() && !result.ok())
     again = api::is_retriable(result.error()) && code != api::ErrorCode::kInternalServerError;
+  if (const PartitionCall& call = *attempt->call;
+      call.table && call.table->strong() && call.writes() && !call.properties().internal)
+    forget_floors_of_journaled_write(routes(), call);
   if (!again) return attempt->done(std::move(result));
   ++attempt->failures;
   mailbox_->push(attempt);

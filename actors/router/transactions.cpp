@@ -314,8 +314,9 @@ void Transactions::on_reply(const RunPtr& run, const TransactionSend& sent, api:
   send(run, std::move(sends), nullptr);
   if (!end) return;
   // If another coordinator has committed the other partitions, no response has told this node where their logs have the writes.
-  const bool succeeded = *end == TransactionEnd::kDone || *end == TransactionEnd::kRepeated;
-  if (succeeded && run->writes() && run->groups.size() > 1 && sent.phase != TransactionPhase::kCommit)
+  // A repeated transaction may have had more partitions than this node's map shows.
+  const bool may_have_others = (*end == TransactionEnd::kDone && run->groups.size() > 1) || *end == TransactionEnd::kRepeated;
+  if (may_have_others && run->writes() && sent.phase != TransactionPhase::kCommit)
     forget_read_floors(caller_.routes(), run->located->items);
   this->end(run, *end);
 }

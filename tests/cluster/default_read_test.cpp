@@ -109,6 +109,17 @@ TEST_F(DefaultReadTest, ATransactionThatAnotherNodeHasCommittedMakesTheFloorsUnk
   EXPECT_EQ(get("b"), (Asked{{2, 10}}));
 }
 
+TEST_F(DefaultReadTest, AWriteToAStronglyConsistentTableMakesTheFloorUnknown) {
+  model::Table table = cluster::test_table();
+  table.replication.emplace().consistency = model::Consistency::kStrong;
+  router_->publish(routes_of(7, AttributeType::kS, 1, table));
+  applied_ = 10;
+  get();
+  ASSERT_EQ(get(), (Asked{{2, 10}}));
+  ASSERT_TRUE(execute("PutItem", cluster::put("a", "1")).ok());
+  EXPECT_EQ(get(), (Asked{{2, 0}}));
+}
+
 TEST(ReadFloor, AReadThatBeganBeforeTheFloorWasForgottenDoesNotConfirmIt) {
   ReadFloor floor;
   const uint64_t before = floor.epoch();
