@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -26,6 +27,7 @@ struct DefinitionSource {
   bool is_definition = false;  // else it may be a data file
   bool is_service = false;     // the main file of a service of the Serverless Framework
   bool is_terraform = false;
+  bool is_supplement = false;  // it only adds tables to those of other plans, and takes no data file from them
 };
 
 constexpr size_t kAmbiguousTable = SIZE_MAX;
@@ -41,6 +43,12 @@ struct DataFileNames {
       const auto known = (is_terraform && i != 0 ? addresses : aliases).emplace(table.aliases[i], position).first;
       if (known->second != position) known->second = kAmbiguousTable;
     }
+  }
+  [[nodiscard]] std::optional<size_t> find(const std::string& name) const {
+    for (const auto* known : {&names, &aliases, &addresses}) {
+      if (const auto found = known->find(name); found != known->end()) return found->second;
+    }
+    return std::nullopt;
   }
 };
 

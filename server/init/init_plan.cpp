@@ -100,8 +100,8 @@ class InitPlanner {
       has_main_tables = has_main_tables || is_main;
       if (!is_main && has_main_tables) {
         for (const std::string& warning : make_last_source_yield(sources_)) warn(warning);
-        for (const TableDefinition& table : sources_.back().tables) supplementary_tables_.insert(table.name);
-        if (sources_.back().tables.empty()) continue;
+        sources_.back().is_supplement = true;
+        continue;
       }
       const auto is_beside = [&](const InitPath& other) { return other.parent_path() == file.parent_path(); };
       std::ranges::copy_if(far_files_, std::back_inserter(near_files_), is_beside);
@@ -328,8 +328,9 @@ class InitPlanner {
           names_in_folder_[InitPath(source.file).parent_path()].add(table, all_names_.names[table.name], source.is_terraform);
           continue;
         }
-        all_names_.add(table, plan_.tables.size(), source.is_terraform);
-        names_in_folder_[InitPath(source.file).parent_path()].add(table, plan_.tables.size(), source.is_terraform);
+        (source.is_supplement ? supplementary_names_ : all_names_).add(table, plan_.tables.size(), source.is_terraform);
+        auto& by_folder = source.is_supplement ? supplementary_names_in_folder_ : names_in_folder_;
+        by_folder[InitPath(source.file).parent_path()].add(table, plan_.tables.size(), source.is_terraform);
         InitTable& planned = plan_.tables.emplace_back(InitTable{std::move(table), {}, config_.text_columns});
         if (planned.definition.has_own_items) planned.data_files.push_back(source.file);
       }
@@ -415,14 +416,13 @@ class InitPlanner {
       if (known == &beside.addresses && single_objects_.contains(file.string())) break;  // such as app.json beside module.app
       if (const auto found = known->find(name); found != known->end()) return found->second;
     }
-    return std::nullopt;
+    return supplementary_names_.find(name);
   }
 
   // A file may be named like a module, or like a table of a supplementary file, by chance. It must then not stop the start.
   void add_data_file(InitTable& planned, const InitPath& file, const std::string& name) {
-    const bool is_by_module = !all_names_.names.contains(name) && !all_names_.aliases.contains(name) &&
-                              !names_in_folder_[file.parent_path()].aliases.contains(name);
-    if (is_by_module || supplementary_tables_.contains(planned.definition.name)) {
+    if (!all_names_.names.contains(name) && !all_names_.aliases.contains(name) &&
+        !names_in_folder_[file.parent_path()].aliases.contains(name)) {
       plan_.inputs.add(file);
       DataFileRemarks remarks;
       if (const auto checked = check_data_files({planned.definition, {file.string()}, planned.text_columns}, remarks); !checked)
@@ -462,8 +462,13 @@ class InitPlanner {
         warn(file.string() + " is not loaded, since only a file was given: give its folder instead");
     }
     for (const InitPath& file : far_files_) {
-      if (find_table(file, table_of_data_file(file)) && !included_.contains(file.string()))
+      if (included_.contains(file.string())) continue;
+      const auto beside = supplementary_names_in_folder_[file.parent_path()].find(table_of_data_file(file));
+      if (beside && *beside != kAmbiguousTable) {
+        add_data_file(plan_.tables[*beside], file, {});
+      } else if (find_table(file, table_of_data_file(file))) {
         warn(file.string() + " is not loaded: data files belong in " + config_.path + ", or beside a file that defines tables");
+      }
     }
   }
 
@@ -476,11 +481,10 @@ class InitPlanner {
   std::set<InitPath> sibling_files_;              // beside a file that was given
   std::set<std::string> single_objects_;
   std::set<std::string> parts_;  // those of included_ that are known to hold a definition, or a part of one
-  DataFileNames all_names_;
-  std::map<InitPath, DataFileNames> names_in_folder_;
+  DataFileNames all_names_, supplementary_names_;
+  std::map<InitPath, DataFileNames> names_in_folder_, supplementary_names_in_folder_;
   std::set<std::string> used_parameters_;
   std::vector<InitPath> last_resorts_;
-  std::set<std::string> supplementary_tables_;
   std::vector<std::string> unlikely_files_;  // why each gives no tables, which matters only if no file does
   TerraformSources terraform_{plan_.inputs};
   bool used_stage_ = false;

@@ -200,6 +200,16 @@ def test_a_large_or_unusually_named_plan_only_adds_tables(tmp_path, main, name, 
     assert name in project.warnings and "not valid JSON" in project.warnings
 
 
+def test_a_large_plan_changes_no_data_of_the_other_plans_tables(own_server, tmp_path):
+    prod = plan_of(resource(WEST, "users"), resource("aws_dynamodb_table.orders", "orders"), prior_state="x" * 2**22)
+    dev = plan_of(resource(WEST, "users"), resource("aws_dynamodb_table.orders", "orders-dev"))
+    rows = {name: f"id\n{name}\n" for name in ("orders.csv", "prod/orders.csv", "prod/users.csv")}
+    Project(tmp_path).write({"dev/plan.json": dev, "prod/plan.json": prod, **rows})
+    client = own_server(args=["--init", str(tmp_path)]).client()
+    found = {table: [item["id"]["S"] for item in client.scan(TableName=table)["Items"]] for table in ("orders-dev", "orders", "users")}
+    assert found == {"orders-dev": ["orders.csv"], "orders": ["prod/orders.csv"], "users": []}
+
+
 BINARY_PLAN = "PK\3\4" + "\0" * 26 + "tfplan"
 
 
