@@ -19,8 +19,7 @@ using model::AttributeType;
 using model::PartitionId;
 
 // The only table has this id, and so has the first of its partitions, which node 2 leads.
-inline RoutesPtr routes_of(uint64_t id, AttributeType key, uint32_t partitions = 1,
-                           model::Table table = cluster::test_table()) {
+inline RoutesPtr routes_of(uint64_t id, AttributeType key, uint32_t partitions = 1, model::Table table = cluster::test_table()) {
   cluster::ClusterState state;
   table.id = model::TableId(id);
   table.key.partition_key.type = key;
