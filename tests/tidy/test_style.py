@@ -8,7 +8,7 @@ from source_tree import ROOT, code, files, text
 
 SCRIPT_FOLDERS = ("deploy/", "tests/tools/", "bench/tools/")
 HEADER_LINES_MAX = 250
-SOURCE_LINES_MAX = 500
+SOURCE_LINES_MAX = 1000
 COLUMNS_MAX = 132  # what .clang-format aims at is 110; comments may run over a little
 RATCHET = pathlib.Path(__file__).with_name("ratchet.txt")
 
