@@ -83,16 +83,17 @@ def test_each_test_sees_the_stream_of_a_new_table(own_server, tmp_path, partitio
         shop.put("new")
         shop.put("seed01")
         shop.client.delete_item(TableName="Orders", Key=key("seed02"))
-        records, arn, shards = shop.records(limit), shop.describe()["LatestStreamArn"], shop.shards()
-        seen.append(changes(records))
-        event_ids += [record["eventID"] for record in records]
+        arn, shards = shop.describe()["LatestStreamArn"], shop.shards()
+        by_shard = [shop.read(shop.iterator(shard), limit) for shard in shards]
+        seen.append(sorted(map(changes, by_shard), key=str))  # Shards are listed in the order in which they happened to begin.
+        event_ids += [record["eventID"] for records in by_shard for record in records]
         assert [one["StreamArn"] for one in shop.streams.list_streams()["Streams"]] == [arn]
         assert [set(shard) for shard in shards] == [{"ShardId", "SequenceNumberRange"}] * partitions
         iterator = shop.iterator(shards[0])
         assert shop.reset_in_place()
         assert tables.refusal(shop.streams.describe_stream, StreamArn=arn)[0] == "ResourceNotFoundException"
         assert tables.refusal(shop.streams.get_records, ShardIterator=iterator)[0] == "ResourceNotFoundException"
-    assert len(seen[0]) == len(SEEDS) + 3 and seen == [seen[0]] * 4
+    assert sum(map(len, seen[0])) == len(SEEDS) + 3 and seen == [seen[0]] * 4
     assert len(set(event_ids)) == len(event_ids)
 
 
