@@ -27,6 +27,13 @@ struct Entry {
   std::shared_ptr<const std::string> data;
 };
 
+// Identifies an entry and, by the log matching property (Raft §5.3), all entries before it.
+struct EntryId {
+  Index index = 0;
+  Term term = 0;
+  bool operator==(const EntryId&) const = default;
+};
+
 // What must be synced before any message that depends on it is sent (Raft figure 2, "Persistent state").
 struct HardState {
   Term term = 0;

@@ -160,10 +160,17 @@ void Follower::snapshot_refused(State& state, uint64_t stream) {
   abandon_snapshot(state);
 }
 
+void Follower::apply_before_snapshot(State& state, EntryId committed) {
+  if (!state.log.matches(committed.index, committed.term)) return;
+  state.commit_to(committed.index);
+  apply_before_snapshot_ = std::max(apply_before_snapshot_, committed.index);
+}
+
 void Follower::try_install(State& state) {
   const SnapshotMeta* meta = snapshot_.complete();
   // What is being applied would write into the new state: wait for it.
   if (meta == nullptr || !state.apply.idle()) return;
+  if (state.apply.applied_index() < apply_before_snapshot_) return;
   if (already_has(state, *meta)) return;  // appends caught up meanwhile
   state.install(*meta);
   snapshot_.forget();

@@ -45,7 +45,8 @@ class Follower {
 
   void snapshot_stored(State& state, uint64_t stream, uint64_t offset, uint64_t window_bytes);
   void snapshot_refused(State& state, uint64_t stream);
-  // Installs a snapshot that is whole, once nothing is being applied.
+  void apply_before_snapshot(State& state, EntryId committed);
+  // Installs a snapshot that is whole, once nothing is being applied or has to be applied first.
   void try_install(State& state);
 
  private:
@@ -64,6 +65,7 @@ class Follower {
   uint32_t deadline_ = 0;  // ticks of silence after which it campaigns
   bool resting_ = false;
   SnapshotReceiver snapshot_;
+  Index apply_before_snapshot_ = 0;
 };
 
 }  // namespace stator::raft

@@ -342,6 +342,10 @@ void Node::snapshot_refused(uint64_t stream) {
   if (Follower* following = core_->follower()) following->snapshot_refused(core_->state(), stream);
 }
 
+void Node::apply_before_snapshot(EntryId committed) {
+  if (Follower* following = core_->follower()) following->apply_before_snapshot(core_->state(), committed);
+}
+
 Ready Node::take_ready() { return core_->take_ready(); }
 
 ReplicaId Node::self() const { return core_->state().config.self; }

@@ -192,6 +192,9 @@ class Node {
   // Follower: what was received of the stream is no good (a damaged piece, a full disk). It is given up
   // (Ready::snapshot_abandoned), and begins anew with the leader's next piece.
   void snapshot_refused(uint64_t stream);
+  // Follower: this entry is committed, and has an effect that the snapshot being received does not carry. If the log holds the
+  // entry, it is applied before that snapshot replaces the log.
+  void apply_before_snapshot(EntryId committed);
 
   // --- output ---
 

@@ -45,6 +45,12 @@ struct PartitionState {
   withoutLocks @31 :Bool;
   completeFromIndex @32 :UInt64;   # also of storage::ChangesExtent
   completeFromOrdinal @33 :UInt32;
+  splits @34 :List(SplitEntry);    # the latest splits of this partition, oldest first; an older version drops them
+}
+
+struct SplitEntry {
+  index @0 :UInt64;
+  term @1 :UInt64;
 }
 
 struct LocalIndexCount {

@@ -25,6 +25,7 @@ struct AppliedState {
   model::KeyRange range = {};                          // of item keys; all of them in group 0
   uint32_t range_epoch = 1;                            // rises with each split
   bool counts_approximate = false;                     // since a split, until they are corrected
+  std::vector<raft::EntryId> splits = {};              // the entries of the partition's latest splits, oldest first
   bool operator==(const AppliedState&) const = default;
 };
 

@@ -100,7 +100,12 @@ void Replica::snapshot_stored(uint64_t stream, uint64_t offset, std::optional<Sn
   now_micros_ = now_micros;
   if (failure_) return;
   if (!snapshots_.receives(stream)) return;  // one that was given up meanwhile
-  if (whole && !snapshots_.complete(std::move(*whole), *machine_)) return node_.snapshot_refused(stream);
+  if (whole) {
+    const std::vector<raft::EntryId> splits = whole->state.splits;
+    if (!snapshots_.complete(std::move(*whole), *machine_)) return node_.snapshot_refused(stream);
+    // The snapshot has only this half of a split. If this log helped to commit the split, it may be the other half's second copy.
+    for (const raft::EntryId& split : splits) node_.apply_before_snapshot(split);
+  }
   node_.snapshot_stored(stream, offset, window_bytes);
 }
 

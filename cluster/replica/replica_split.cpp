@@ -11,6 +11,8 @@ namespace stator::cluster {
 namespace {
 
 constexpr uint32_t kRetryAfterMs = 50;
+// The state is written with every batch, so the list is bounded. An entry matters only until its new half has a second copy.
+constexpr size_t kRememberedSplitsMax = 32;
 
 api::Error not_now(const char* why) { return api::service_unavailable(why, kRetryAfterMs).error; }
 
@@ -73,6 +75,7 @@ void Replica::apply(const Split& split, ApplyWork& work) {
   half.state.membership = first_members(split);
   half.state.range.from = split.at;
   half.state.range_epoch = 1;
+  half.state.splits.clear();
   half.state.items = halve(applied_.items);
   half.state.bytes = halve(applied_.bytes);
   for (size_t i = 0; i < applied_.local_indexes.size(); ++i) {
@@ -81,6 +84,8 @@ void Replica::apply(const Split& split, ApplyWork& work) {
   }
   applied_.range.to = split.at;
   applied_.range_epoch = split.range_epoch;
+  if (applied_.splits.size() >= kRememberedSplitsMax) applied_.splits.erase(applied_.splits.begin());
+  applied_.splits.push_back({applied_.index, applied_.term});
   applied_.counts_approximate = half.state.counts_approximate = true;
   if (lead_ && lead_->splitting && lead_->splitting->index <= applied_.index) lead_->splitting.reset();
 

@@ -78,6 +78,13 @@ void build(schemas::PartitionState::Builder out, const PartitionState& state) {
   out.setWithoutLocks(state.without_locks);
   if (!state.request_ids.empty()) out.setRequestIds(as_data(state.request_ids));
   if (!state.extension.empty()) out.setExtension(as_data(state.extension));
+  if (!state.applied.splits.empty()) {
+    auto splits = out.initSplits(state.applied.splits.size());
+    for (size_t i = 0; i < state.applied.splits.size(); ++i) {
+      splits[i].setIndex(state.applied.splits[i].index);
+      splits[i].setTerm(state.applied.splits[i].term);
+    }
+  }
   if (!state.applied.local_indexes.empty()) {
     auto indexes = out.initLocalIndexes(state.applied.local_indexes.size());
     for (size_t i = 0; i < state.applied.local_indexes.size(); ++i) {
@@ -121,6 +128,7 @@ PartitionState parse(schemas::PartitionState::Reader in) {
   state.last_change = in.getLastChange();
   state.request_ids = text(in.getRequestIds());
   state.extension = text(in.getExtension());
+  for (const auto split : in.getSplits()) state.applied.splits.push_back({split.getIndex(), split.getTerm()});
   for (const auto index : in.getLocalIndexes())
     state.applied.local_indexes.push_back({index.getNumber(), {index.getItems(), index.getBytes()}});
   return state;

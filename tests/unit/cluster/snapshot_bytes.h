@@ -59,6 +59,11 @@ inline std::string encode_snapshot(const AppliedState& state, const Rows& rows, 
   }
   text(state.range.from);
   text(state.range.to);
+  number(state.splits.size());
+  for (const raft::EntryId& split : state.splits) {
+    number(split.index);
+    number(split.term);
+  }
   const auto row = [&](model::RowKind kind, const std::string& key, const std::string& value) {
     number(static_cast<uint64_t>(kind));
     text(key);
@@ -102,6 +107,8 @@ inline std::optional<DecodedSnapshot> decode_snapshot(const std::string& bytes) 
   state.range_epoch = static_cast<uint32_t>(number());
   state.range.from = text();
   state.range.to = text();
+  state.splits.resize(number());
+  for (raft::EntryId& split : state.splits) split = {number(), number()};
   while (at < bytes.size()) {
     const auto kind = static_cast<model::RowKind>(number());
     std::string key = text();

@@ -158,6 +158,72 @@ TEST_F(ReplicaSplitTest, WhoGetsASnapshotOfLaterBearsNothing) {
   EXPECT_EQ(group[3].state.range_epoch, 2u);
 }
 
+// The split is committed by members 1 and 2, and member 2 fails before it learns that. Member 3 gets a snapshot of the left half,
+// and takes over when member 1 is lost for good. Only the log of member 2 still has the new half.
+class SplitInOneLogTest : public ReplicaSplitTest {
+ protected:
+  void SetUp() override {
+    leave_behind();
+    submit_split(1, split_of_members());
+    group[1].settle();
+    group.deliver(group[1]);
+    group[2].settle();
+    group.deliver(group[2]);
+    group.cut_off = {2, 3};
+    group.settle();
+    ASSERT_EQ(group[1].new_halves.size(), 1U);
+    group[2].start();
+    ASSERT_TRUE(group[2].new_halves.empty());
+  }
+  void lose_the_leader() {
+    group.cut_off = {2};
+    group.tick(10);
+    ASSERT_EQ(group[3].installs, 1);
+    ASSERT_TRUE(replica(1).transfer_leadership(model::ReplicaId(3), group[1].now).ok());
+    group.tick(2);
+    ASSERT_TRUE(replica(3).serving());
+    for (int i = 0; i < 30; ++i) {  // those for the new half are refused
+      group[3].submit("UpdateItem", add_one("n" + std::to_string(i)));
+      group.settle();
+    }
+    cut(3);
+    group.cut_off = {1};
+    group[3].state.splits.resize(names_splits ? 1 : 0);
+    group.tick(10);
+    ASSERT_EQ(group[2].installs, 1);
+    EXPECT_EQ(group[2].state.range, (model::KeyRange{"", at}));
+  }
+  bool names_splits = true;
+};
+
+TEST_F(SplitInOneLogTest, IsAppliedBeforeASnapshotReplacesTheLog) {
+  lose_the_leader();
+  ASSERT_EQ(group[2].new_halves.size(), 1U);
+  EXPECT_EQ(group[2].new_halves[0].state, group[1].new_halves[0].state);
+  EXPECT_TRUE(group[2].new_halves[0].state.splits.empty());
+}
+
+// This is the control: the scenario does lose the new half if the snapshot comes from an earlier release.
+TEST_F(SplitInOneLogTest, IsLostIfTheSnapshotDoesNotNameIt) {
+  names_splits = false;
+  lose_the_leader();
+  EXPECT_TRUE(group[2].new_halves.empty());
+}
+
+TEST_F(ReplicaSplitTest, ASplitThatWasNotCommittedIsNotAppliedBeforeASnapshot) {
+  write(7);
+  group.cut_off = {1};
+  submit_split(1, split_of_members());
+  group.settle();
+  group.elect(2);
+  write(30, 2);
+  split(2);
+  for (const uint64_t id : {2, 3}) cut(id);
+  come_back();
+  ASSERT_EQ(group[1].installs, 1);
+  EXPECT_TRUE(group[1].new_halves.empty());
+}
+
 TEST_F(ReplicaSplitTest, ARestartReplaysTheSplit) {
   write(7);
   split();

@@ -438,6 +438,7 @@ PartitionState full_state() {
   state.applied.items = 10;
   state.applied.bytes = 1000;
   state.applied.counts_approximate = true;
+  state.applied.splits = {{5, 1}, {9, 2}};
   state.shards = {{1, 0, 1, 50, {5}, "label"}, {2, 1, 51, 0, {6}, ""}};
   state.trim_index = 33;
   state.lineage = {PartitionId(6), 44};
