@@ -1,13 +1,12 @@
-// ClusterMembers: who belongs to the cluster and how healthy they are, as the metadata actor has last published it
+// ClusterMembers: who belongs to the cluster, as the metadata actor has last published it
 // (member_keeper.h). Any thread may read it.
 #pragma once
 
-#include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "cluster/metadata/cluster_state.h"
-#include "cluster/metadata/node_watch.h"
 #include "os/published.h"
 #include "storage/files/cluster_file.h"
 
@@ -17,7 +16,6 @@ class ClusterMembers {
  public:
   // The cluster file as it is on disk, or is about to be; nothing while the node belongs to no cluster.
   std::optional<storage::ClusterFile> file() const { return *file_.get(); }
-  std::shared_ptr<const cluster::NodeWatch> health() const { return health_.get(); }
 
   // By group 0's state, or by the file while that is null or says nothing.
   std::vector<model::NodeIdentity> all(const cluster::ClusterState* state) const {
@@ -37,13 +35,12 @@ class ClusterMembers {
     });
     return entered;
   }
+  void replace(storage::ClusterFile file) { file_.set(std::move(file)); }
   // The first file could not be written.
   void leave() { file_.set(std::nullopt); }
 
  private:
-  friend class MemberKeeper;
   os::Published<std::optional<storage::ClusterFile>> file_;
-  os::Published<cluster::NodeWatch> health_;
 };
 
 }  // namespace stator::actors

@@ -4,10 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/runtime/clock.h"
 #include "api/wire/index_writes_wire.h"
-#include "consumers/group_plan.h"
-#include "os/random.h"
 
 namespace stator::actors {
 namespace {
@@ -17,14 +14,11 @@ constexpr std::chrono::milliseconds kBarrierCallTimeout{500};
 
 }  // namespace
 
-ClusterView::ClusterView(std::optional<ClusterOptions> cluster, uint32_t readable_format, std::function<bool()> store_damaged,
-                         monitoring::Metrics& metrics)
-    : options(std::move(cluster)),
-      formats_max(readable_format),
-      boot_epoch(os::random<uint64_t>()),
-      monitor(replicas, leaders, connections, !options, metrics),
+ClusterView::ClusterView(NodeConfig node_config, std::function<bool()> store_damaged, monitoring::Metrics& metrics)
+    : config(std::move(node_config)),
+      monitor(replicas, leaders, peers, alone(), metrics),
       barrier([this](MetadataBarrier::Asked asked) { ask_for_barrier(std::move(asked)); }),
-      self_(options ? options->node : kOnlyNode),
+      self_(config.cluster ? config.cluster->node : kOnlyNode),
       store_damaged_(std::move(store_damaged)) {}
 
 bool ClusterView::has_leader(model::PartitionId partition) const {
@@ -33,34 +27,41 @@ bool ClusterView::has_leader(model::PartitionId partition) const {
 
 // Damage counts from the moment it is found: the cluster must not give up another copy in the meantime.
 cluster::Verdict ClusterView::verdict() const {
-  cluster::Verdict own = verdicts.own;
+  cluster::Verdict own = verdict_;
   own.set(cluster::Impairment::kStorageDamaged, store_damaged_());
   return own;
 }
 
-// An earlier version sends no verdict, and that of a peer which has just connected may not have arrived yet.
-cluster::Verdict ClusterView::verdict_of(model::NodeId node) const {
-  if (node == self()) return verdict();
-  const cluster::Verdict reported = verdicts.report_of(node).verdict;
-  return reported.sound() && members.health()->clock_astray(node) ? cluster::Verdict{cluster::Impairment::kUnspecified}
-                                                                  : reported;
+std::optional<cluster::DiskUsage> ClusterView::disk_of(model::NodeId node) const {
+  return node == self() ? *disk_.get() : peers.of(node)->disk;
 }
 
-consumers::IdleMembers::Peers ClusterView::idle_member_peers() const {
-  const auto all_listen = [this] {
-    if (alone()) return true;
-    // Over a connection that comes and goes, a peer could miss the reports for as long as it waits for a member.
-    const int64_t since = steady_millis() - std::chrono::milliseconds(consumers::GroupPlan::kSilenceMax).count();
-    const StatePtr known = state();
-    return known && known->active_version >= consumers::kIdleMembersFormatVersion &&
-           connections.all_up_since(*known, self(), since);
-  };
-  return {[this](uint64_t member) { return connections.any_reports_idle(member); }, all_listen};
+cluster::LoadReports ClusterView::loads() const {
+  cluster::LoadReports reports;
+  if (const auto own = *load_.get()) reports[self()] = own;
+  for (const auto all = peers.snapshot(); const auto& [id, peer] : *all) {
+    if (peer.connection && peer.connection->load) reports[id] = peer.connection->load;
+  }
+  return reports;
 }
 
-bool ClusterView::connected(model::NodeId node) const {
-  const net::Mesh* current = link;
-  return current != nullptr && current->connected(node);
+std::shared_ptr<const cluster::LoadReport> ClusterView::load_of(model::NodeId node) const {
+  if (node == self()) return *load_.get();
+  const auto peer = peers.of(node);
+  return peer->connection ? peer->connection->load : nullptr;
+}
+
+// Each node judges only itself, so its peers need not agree with it about its health.
+bool ClusterView::can_keep_jobs() const {
+  const StatePtr current = state();
+  const cluster::NodeRecord* record = current ? current->find(self()) : nullptr;
+  if (record == nullptr || record->phase != cluster::NodePhase::kMember || handing_over_) return false;
+  // A drained node may well finish its jobs before it is stopped.
+  if (verdict().without(cluster::Impairment::kDrained).gives_up_leaderships()) return false;
+  // A leader of an earlier release would run the job too.
+  return std::ranges::all_of(*peers.snapshot(), [](const auto& peer) {
+    return !peer.second.connection || (peer.second.features() & cluster::kReadsJobLeases) != 0;
+  });
 }
 
 bool ClusterView::fully_replicated() const {
@@ -72,11 +73,11 @@ bool ClusterView::fully_replicated() const {
 cluster::Member ClusterView::self_member() const {
   cluster::Member member;
   member.id = self();
-  member.incarnation = incarnation;
-  member.link_address = net::to_string(options->listen);
-  member.client_address = options->client_address;
-  member.admin_address = options->admin_address;
-  member.zone = options->zone;
+  member.incarnation = incarnation_;
+  member.link_address = net::to_string(config.cluster->listen);
+  member.client_address = config.cluster->client_address;
+  member.admin_address = config.cluster->admin_address;
+  member.zone = config.cluster->zone;
   if (const auto file = members.file()) member.metadata_replica = file->metadata_replica;
   return member;
 }
@@ -86,24 +87,37 @@ net::LinkIdentity ClusterView::identity() const {
   static_cast<model::NodeIdentity&>(identity) = self_member();
   if (const auto file = members.file()) identity.cluster_id = file->cluster_id;
   const StatePtr current = state();
-  identity.boot_epoch = boot_epoch;
+  identity.boot_epoch = config.boot_epoch;
   identity.formats_min = cluster::kLogFormatVersionMin;
-  identity.formats_max = formats_max;
+  identity.formats_max = config.formats_max;
   identity.active_version = current ? current->active_version : cluster::kLogFormatVersionMin;
   identity.features =
       api::wire::kReadsIndexWrites | cluster::kReadsStatements | cluster::kReadsHealthReports | cluster::kReadsJobLeases;
-  identity.version = options->version;
+  identity.version = config.cluster->version;
   return identity;
+}
+
+bool ClusterView::connected(model::NodeId peer) const {
+  const net::Mesh* mesh = link();
+  return mesh != nullptr && mesh->connected(peer);
+}
+
+bool ClusterView::send(model::NodeId peer, cluster::FrameKind kind, const std::string& body) const {
+  net::Mesh* mesh = link();
+  return mesh != nullptr && mesh->send(peer, net::LinkClass::kControl, static_cast<uint16_t>(kind), body);
+}
+
+void ClusterView::broadcast(cluster::FrameKind kind, const std::string& body) const {
+  for (const model::NodeId peer : peers.snapshot()->connected()) send(peer, kind, body);
 }
 
 void ClusterView::relay(model::NodeId to, uint16_t kind, const net::LinkBody& body,
                         std::chrono::steady_clock::time_point deadline, net::Reply reply) const {
   const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-  link.load()->call(to, kind, *body, left,
-                    [reply = std::move(reply)](model::Result<net::LinkBody, net::CallError> answer) mutable {
-                      if (answer.ok()) return reply(std::string(**answer));
-                      reply(model::Failure(answer.error().text));
-                    });
+  link()->call(to, kind, *body, left, [reply = std::move(reply)](model::Result<net::LinkBody, net::CallError> answer) mutable {
+    if (answer.ok()) return reply(std::string(**answer));
+    reply(model::Failure(answer.error().text));
+  });
 }
 
 void ClusterView::ask_for_barrier(MetadataBarrier::Asked asked) {
@@ -115,12 +129,12 @@ void ClusterView::ask_for_barrier(MetadataBarrier::Asked asked) {
       asked(error != nullptr ? std::nullopt : std::optional(metadata.applied.load()));
     }});
   }
-  link.load()->call(leader, static_cast<uint16_t>(cluster::FrameKind::kBarrier), {}, kBarrierCallTimeout,
-                    [asked = std::move(asked)](model::Result<net::LinkBody, net::CallError> answer) {
-                      if (!answer.ok()) return asked(std::nullopt);
-                      auto index = cluster::decode_barrier(**answer);
-                      asked(index.ok() ? std::optional(*index) : std::nullopt);
-                    });
+  link()->call(leader, static_cast<uint16_t>(cluster::FrameKind::kBarrier), {}, kBarrierCallTimeout,
+               [asked = std::move(asked)](model::Result<net::LinkBody, net::CallError> answer) {
+                 if (!answer.ok()) return asked(std::nullopt);
+                 auto index = cluster::decode_barrier(**answer);
+                 asked(index.ok() ? std::optional(*index) : std::nullopt);
+               });
 }
 
 }  // namespace stator::actors

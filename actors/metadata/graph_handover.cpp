@@ -43,7 +43,7 @@ class GraphSend {
       Progress theirs = wait_until_loaded();
       if (!theirs || theirs->backlog <= own->backlog) return theirs;
     }
-    const std::string graphs = view_.stopping ? std::string() : caches.export_graphs(partition_, space);
+    const std::string graphs = view_.is_stopping() ? std::string() : caches.export_graphs(partition_, space);
     std::deque<PendingCall> window;
     for (size_t offset = 0; offset < graphs.size() || !window.empty(); window.pop_front()) {
       for (; offset < graphs.size() && window.size() < kGraphWindowBytes / kGraphPieceBytes; offset += kGraphPieceBytes)
@@ -67,8 +67,8 @@ class GraphSend {
 
   PendingCall call(const cluster::GraphPiece& piece) const {
     auto pending = std::make_shared<os::OnceValue<Response>>();
-    view_.link.load()->call(successor_, static_cast<uint16_t>(cluster::FrameKind::kGraphs), cluster::encode_graph_piece(piece),
-                            kGraphCallTimeout, [pending](Response response) { pending->set(std::move(response)); });
+    view_.link()->call(successor_, static_cast<uint16_t>(cluster::FrameKind::kGraphs), cluster::encode_graph_piece(piece),
+                       kGraphCallTimeout, [pending](Response response) { pending->set(std::move(response)); });
     return pending;
   }
 
@@ -76,7 +76,7 @@ class GraphSend {
     if (std::chrono::steady_clock::now() > deadline_) return model::Failure<std::string>("loading takes too long");
     bool responded = false;
     while (!responded) {
-      if (view_.stopping) return model::Failure<std::string>("this node is stopping");
+      if (view_.is_stopping()) return model::Failure<std::string>("this node is stopping");
       responded = pending->wait_for(kGraphPollInterval) != nullptr;
     }
     const Response& response = pending->wait();
@@ -130,7 +130,7 @@ model::NodeId GraphHandover::successor_of(model::PartitionId partition) const {
 model::Result<std::string, std::string> GraphHandover::receive(model::NodeId from, std::string_view body) {
   const auto piece = cluster::decode_graph_piece(body);
   if (!piece) return model::Failure<std::string>("the request could not be read");
-  if (view_.handing_over) return model::Failure<std::string>("that node is stopping");
+  if (view_.is_handing_over()) return model::Failure<std::string>("that node is stopping");
   const ClusterView::StatePtr state = view_.state();
   const model::Table* table = state ? cluster::vector_table_of(*state, piece->partition) : nullptr;
   const std::shared_ptr<PartitionPort> port = view_.replicas.find(piece->partition).port;

@@ -58,11 +58,11 @@ void write_footprints(std::vector<TableFootprint> tables, monitoring::Scrape& ou
 
 }  // namespace
 
-HealthMonitor::HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& leaders, const PeerConnections& connections,
-                             bool alone, monitoring::Metrics& metrics)
+HealthMonitor::HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& leaders, const PeerTable& peers, bool alone,
+                             monitoring::Metrics& metrics)
     : replicas_(replicas),
       leaders_(leaders),
-      connections_(connections),
+      peers_(peers),
       alone_(alone),
       metrics_(metrics),
       leader_changes_(monitoring::counter(metrics.registry(), "stator_leader_changes_total",
@@ -82,12 +82,10 @@ prometheus::Histogram& HealthMonitor::request_durations(model::NodeId peer) {
   return series;
 }
 
-// A node with a new data folder has neither its votes nor its data.
 std::set<model::NodeId> HealthMonitor::connected_nodes(const cluster::ClusterState& state, model::NodeId self) const {
   std::set<model::NodeId> connected{self};
-  for (const auto& [id, peer] : connections_.peers()) {
-    const cluster::NodeRecord* record = state.find(id);
-    if (record != nullptr && record->incarnation == peer.incarnation) connected.insert(id);
+  for (const auto peers = peers_.snapshot(); const auto& [id, node] : state.nodes) {
+    if (peers->of(id).runs_with(node.incarnation)) connected.insert(id);
   }
   return connected;
 }

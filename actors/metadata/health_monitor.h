@@ -7,7 +7,7 @@
 #include <unordered_map>
 
 #include "actors/metadata/leader_routes.h"
-#include "actors/metadata/peer_connections.h"
+#include "actors/metadata/peer_state.h"
 #include "actors/partition/held_replicas.h"
 #include "cluster/metadata/cluster_health.h"
 #include "monitoring/metrics.h"
@@ -18,7 +18,7 @@ namespace stator::actors {
 class HealthMonitor {
  public:
   // All outlive it. `alone`: this is a single process.
-  HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& leaders, const PeerConnections& connections, bool alone,
+  HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& leaders, const PeerTable& peers, bool alone,
                 monitoring::Metrics& metrics);
 
   // In all of these, `self` is this node.
@@ -49,7 +49,7 @@ class HealthMonitor {
 
   const HeldReplicas& replicas_;
   const LeaderRoutes& leaders_;
-  const PeerConnections& connections_;
+  const PeerTable& peers_;
   const bool alone_;
   monitoring::Metrics& metrics_;
   prometheus::Counter& leader_changes_;

@@ -38,17 +38,21 @@ bool can_take_over(const PartitionPort& port, model::ReplicaId member) {
 }
 
 // Its disk may be about to be judged, and writes would wait for it meanwhile. Or it may be about to crash again.
-bool is_in_doubt(const ClusterView& view, model::NodeId peer) {
-  return view.verdicts.report_of(peer).sync_ms.value_or(0) >= kStalledSyncMillis ||
-         view.facts.of(peer).history.on_probation(steady_millis());
+bool is_in_doubt(const PeerState& peer) {
+  return peer.health.sync_ms.value_or(0) >= kStalledSyncMillis || peer.history.on_probation(steady_millis());
+}
+
+bool may_get_leaderships_back(const PeerState& peer) {
+  return peer.connection && steady_millis() - peer.connection->since_millis >= kReturnedNodeWaitMillis &&
+         peer.verdict().sound() && !is_in_doubt(peer);
 }
 
 // The connected peers whose verdict is better than `verdict`, each with a rank. The lowest rank is the fittest to lead.
 std::map<model::NodeId, std::pair<int, bool>> fitter_peers(const ClusterView& view, cluster::Verdict verdict) {
   std::map<model::NodeId, std::pair<int, bool>> peers;
-  for (const model::NodeId peer : view.connections.reached()) {
-    const int severity = view.verdict_of(peer).severity();
-    if (severity < verdict.severity()) peers[peer] = {severity, is_in_doubt(view, peer)};
+  for (const auto all = view.peers.snapshot(); const auto& [id, peer] : *all) {
+    const int severity = peer.verdict().severity();
+    if (peer.connection && severity < verdict.severity()) peers[id] = {severity, is_in_doubt(peer)};
   }
   return peers;
 }
@@ -107,7 +111,7 @@ LeaderTransfers plan_successors_for_stop(const ClusterView& view, GraphHandover&
   }
 }
 
-void set_reluctant(const ClusterView& view, bool reluctant) {
+void announce_reluctance(const ClusterView& view, bool reluctant) {
   view.metadata.mailbox->push(BeReluctant{reluctant});
   for (const HeldReplicas::Held& held : view.replicas.all()) held.mailbox->push(BeReluctant{reluctant});
 }
@@ -116,7 +120,7 @@ void set_reluctant(const ClusterView& view, bool reluctant) {
 
 void campaign_where_first(const ClusterView& view) {
   const ClusterView::StatePtr state = view.state();
-  if (!state || view.verdicts.reluctant) return;
+  if (!state || view.is_reluctant()) return;
   for (const HeldReplicas::Held& here : view.replicas.all()) {
     // A leader that does not serve yet would never get there if elections kept interrupting it.
     if (!here.port || here.port->leader != 0 || view.leaders.find(here.partition)) continue;
@@ -129,10 +133,9 @@ void campaign_where_first(const ClusterView& view) {
 void wake_without_leader(const ClusterView& view) {
   const ClusterView::StatePtr state = view.state();
   if (!state) return;
-  const auto is_up = [&](model::NodeId node) { return node == view.self() || view.connections.is_up(node); };
   const MetadataGroup& metadata = view.metadata;
   const bool metadata_is_led = std::any_of(state->nodes.begin(), state->nodes.end(), [&](const auto& node) {
-    return node.second.metadata_replica.value == metadata.leader && is_up(node.first);
+    return node.second.metadata_replica.value == metadata.leader && view.is_up(node.first);
   });
   if (!metadata.awake && !metadata_is_led) metadata.mailbox->push(PeerLost{model::ReplicaId(metadata.leader)});
   for (const HeldReplicas::Held& here : view.replicas.all()) {
@@ -141,7 +144,7 @@ void wake_without_leader(const ClusterView& view) {
     if (partition == state->partitions.end()) continue;
     const uint64_t leader = here.port->leader;
     const bool led = std::ranges::any_of(partition->second.replicas, [&](const cluster::ReplicaPlace& place) {
-      return place.id.value == leader && is_up(place.node);
+      return place.id.value == leader && view.is_up(place.node);
     });
     if (!led) here.mailbox->push(PeerLost{model::ReplicaId(leader)});
   }
@@ -150,33 +153,21 @@ void wake_without_leader(const ClusterView& view) {
 void balance_leaders(const ClusterView& view, GraphHandover& graphs) {
   graphs.expire();
   const ClusterView::StatePtr state = view.state();
-  if (!state || view.handing_over || view.verdict().gives_up_leaderships()) return;
+  if (!state || view.is_handing_over() || view.verdict().gives_up_leaderships()) return;
   LeaderTransfers transfers;
-  const auto others = view.members.health();
-  const int64_t now = steady_millis();
+  const auto peers = view.peers.snapshot();
   for (const HeldReplicas::Held& here : view.replicas.all()) {
     if (transfers.size() == kBalanceTransfersMax) break;
     const cluster::Partition* partition = here.serving() ? state->partitions.get(here.partition) : nullptr;
     if (partition == nullptr || partition->first_leader == here.port->replica()) continue;
     if (here.port->sends_snapshot) continue;  // the next leader would begin it again
     for (const cluster::ReplicaPlace& place : partition->replicas) {
-      if (place.id != partition->first_leader || !others->may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
-      if (!view.verdict_of(place.node).sound() || is_in_doubt(view, place.node)) continue;
-      if (others->up_for(place.node, now) >= kReturnedNodeWaitMillis && graphs.prepare(*here.port, place.node))
+      if (place.id != partition->first_leader || !can_take_over(*here.port, place.id)) continue;
+      if (may_get_leaderships_back(peers->of(place.node)) && graphs.prepare(*here.port, place.node))
         transfers.push_back({here, place.id, place.node});
     }
   }
   start_transfers(transfers);
-}
-
-void compare_clocks(ClusterView& view) {
-  const bool skewed = view.clock.set();
-  if (view.clock_astray.exchange(skewed) == skewed) return;
-  if (skewed) {
-    spdlog::error("this node's clock is more than a second off its peers': it leads no partition until the clock is corrected");
-  } else {
-    spdlog::info("this node's clock agrees with its peers' again");
-  }
 }
 
 void follow_verdict(ClusterView& view, GraphHandover& graphs) {
@@ -184,9 +175,9 @@ void follow_verdict(ClusterView& view, GraphHandover& graphs) {
   // the elections.
   const cluster::Verdict verdict = view.verdict().without(cluster::Impairment::kNoMajority);
   const bool reluctant = verdict.gives_up_leaderships() && !fitter_peers(view, verdict).empty();
-  if (view.verdicts.reluctant.exchange(reluctant) != reluctant) set_reluctant(view, reluctant);
+  if (view.set_reluctant(reluctant)) announce_reluctance(view, reluctant);
   // At every step: an election may have brought a leadership back.
-  if (!reluctant || view.handing_over) return;
+  if (!reluctant || view.is_handing_over()) return;
   LeaderTransfers transfers = plan_successors(view, graphs, verdict);
   // A drained node still serves well, so it can wait for its successors. A faulty one cannot.
   if (!verdict.without(cluster::Impairment::kDrained).gives_up_leaderships()) postpone_unprepared(transfers, graphs);
@@ -194,8 +185,8 @@ void follow_verdict(ClusterView& view, GraphHandover& graphs) {
 }
 
 void hand_over_leaderships(ClusterView& view, GraphHandover& graphs) {
-  if (view.alone() || view.stopping || !view.state()) return;
-  view.handing_over = true;
+  if (view.alone() || view.is_stopping() || !view.state()) return;
+  view.begin_handover();
   const LeaderTransfers transfers = plan_successors_for_stop(view, graphs);
   // Leaderships that arrive later, from nodes that are stopping too, are not waited for.
   std::vector<std::shared_ptr<PartitionPort>> led;
@@ -225,18 +216,17 @@ std::string describe_missing_leaders(const ClusterView& view, const cluster::Clu
   size_t reached = 0;
   std::string missing;
   const raft::Membership voters = state.wished_metadata_members();
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
+  const auto peers = view.peers.snapshot();
   for (const auto& [id, node] : state.nodes) {
     if (metadata && !raft::is_voter(voters, node.metadata_replica)) continue;
     ++counted;
-    const auto peer = peers.find(id);
-    const bool connected = peer != peers.end();
-    if (id == view.self() || (connected && peer->second.incarnation == node.incarnation)) {
+    const PeerState& peer = peers->of(id);
+    if (id == view.self() || peer.runs_with(node.incarnation)) {
       ++reached;
       continue;
     }
     missing += missing.empty() ? " (node " : ", node ";
-    missing += std::to_string(id.value) + (connected ? " has a new data folder, which holds no votes" : " is unreachable");
+    missing += std::to_string(id.value) + (peer.connection ? " has a new data folder, which holds no votes" : " is unreachable");
   }
   if (!missing.empty()) missing += ")";
   return (metadata ? std::string("the metadata has")

@@ -18,8 +18,6 @@ void campaign_where_first(const ClusterView& view);
 void wake_without_leader(const ClusterView& view);
 // Returns a few leaderships to their designated nodes, if those are sound.
 void balance_leaders(const ClusterView& view, GraphHandover& graphs);
-// Sets the process' time. A skewed clock becomes part of the node's verdict.
-void compare_clocks(ClusterView& view);
 // While this node is impaired, gives what it leads to peers with a better verdict, and lets those campaign first.
 void follow_verdict(ClusterView& view, GraphHandover& graphs);
 // For an orderly stop. Blocks until others lead, or for two seconds. Vector indexes may take ten more.

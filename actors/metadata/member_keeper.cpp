@@ -9,17 +9,17 @@ namespace stator::actors {
 
 void MemberKeeper::follow() {
   if (view_.alone()) return;
-  follow_connections();
   const ClusterView::StatePtr state = view_.state();
   std::optional<storage::ClusterFile> file = view_.members.file();
   if (!state || !file) return;
   if (is_former_member(state.get(), view_.self()) && !std::exchange(out_, true))
     spdlog::warn("this node was decommissioned and is out of the cluster: stop it");
   std::vector<model::NodeIdentity> members = view_.members.all(state.get());
-  dial(members, state.get());
+  view_.peers.forget_former_members(*state);
+  dial(members, *state);
   if (members != file->members) {
     file->members = std::move(members);
-    view_.members.file_.set(std::move(file));
+    view_.members.replace(std::move(*file));
     file_outdated_ = true;
   }
   write_file();
@@ -27,43 +27,28 @@ void MemberKeeper::follow() {
 
 void MemberKeeper::watch_silence() {
   follow();
-  if (const ClusterView::StatePtr state = view_.state()) health_.look(*state, view_.self(), steady_millis());
-  view_.members.health_.set(health_);
-}
-
-void MemberKeeper::follow_connections() {
-  using Peer = PeerConnections::Peer;
-  const auto before = std::exchange(connections_, view_.connections.snapshot());
-  if (before == connections_) return;
-  const auto changed = [this](model::NodeId node, const Peer*, const Peer* peer) {
-    if (peer == nullptr) return health_.lost(node);
-    health_.up(node, peer->since_millis);
-    health_.reported(node, peer->unfit_to_lead, peer->reaches);
-  };
-  model::SharedMap<model::NodeId, Peer>::differences(before->up, connections_->up, changed);
-  view_.members.health_.set(health_);
+  if (const ClusterView::StatePtr state = view_.state()) view_.peers.note_silence(*state, view_.self(), steady_millis());
 }
 
 // The address that a peer gave last counts, since group 0 may learn of it only through this node.
-void MemberKeeper::dial(const std::vector<model::NodeIdentity>& members, const cluster::ClusterState* state) {
+void MemberKeeper::dial(const std::vector<model::NodeIdentity>& members, const cluster::ClusterState& state) {
   std::vector<net::LinkPeer> peers;
   const auto add = [&peers](model::NodeId node, const std::string& address) {
     if (const auto parsed = net::parse_link_address(address); parsed.ok()) peers.push_back({node, *parsed});
   };
+  const auto known = view_.peers.snapshot();
   for (const model::NodeIdentity& member : members) {
-    const std::string* given = connections_->addresses.get(member.id);
-    if (member.id != view_.self()) add(member.id, given != nullptr ? *given : member.link_address);
+    const std::string& given = known->of(member.id).address;
+    if (member.id != view_.self()) add(member.id, given.empty() ? member.link_address : given);
   }
-  for (const auto& [node, address] : connections_->addresses) {
-    if (is_newcomer(state, node)) add(node, address);
-    // Each time, because its last heartbeats may arrive after it has left.
-    if (is_former_member(state, node)) view_.clock.forget(node);
+  for (const auto& [id, peer] : *known) {
+    if (!peer.address.empty() && is_newcomer(&state, id)) add(id, peer.address);
   }
-  if (view_.verdicts.reconnect.exchange(false)) {
+  if (view_.take_reconnect_request()) {
     dialled_.clear();
-    view_.link.load()->set_peers({});
+    view_.link()->set_peers({});
   }
-  if (std::exchange(dialled_, peers) != peers) view_.link.load()->set_peers(std::move(peers));
+  if (std::exchange(dialled_, peers) != peers) view_.link()->set_peers(std::move(peers));
 }
 
 void MemberKeeper::write_file() {

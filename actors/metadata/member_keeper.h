@@ -1,9 +1,7 @@
-// MemberKeeper: the metadata actor's record of the cluster's members and their health. It follows group 0's state and the link's
-// connections, publishes the result (cluster_members.h), tells the link whom to dial, and rewrites the cluster file for the next
-// start. It compares snapshots, so a burst of changes costs one message.
+// MemberKeeper: the metadata actor's record of the cluster's members. It follows group 0's state and the peers' addresses,
+// publishes the members (cluster_members.h), tells the link whom to dial, and rewrites the cluster file for the next start.
 #pragma once
 
-#include <memory>
 #include <utility>
 #include <vector>
 
@@ -20,22 +18,19 @@ class MemberKeeper {
   MemberKeeper(ClusterView& view, storage::DataFolder& folder, storage::ReaderPool& readers, PostContinuation post)
       : view_(view), folder_(folder), readers_(readers), actor_(std::move(post)) {}
 
-  // The state or the connections may have changed.
+  // The state or the addresses may have changed.
   void follow();
   // Notes which nodes nobody reaches. Every node does so, since any of them may lead group 0 next.
   void watch_silence();
 
  private:
-  void follow_connections();
-  void dial(const std::vector<model::NodeIdentity>& members, const cluster::ClusterState* state);
+  void dial(const std::vector<model::NodeIdentity>& members, const cluster::ClusterState& state);
   void write_file();
 
   ClusterView& view_;
   storage::DataFolder& folder_;
   storage::ReaderPool& readers_;
   const Continuations actor_;
-  std::shared_ptr<const PeerConnections::Snapshot> connections_ = std::make_shared<const PeerConnections::Snapshot>();
-  cluster::NodeWatch health_;
   std::vector<net::LinkPeer> dialled_;
   bool file_outdated_ = false;
   bool writing_ = false;  // one write at a time, so that the newest comes last

@@ -23,14 +23,10 @@ std::string node_label(model::NodeId node) { return "node " + std::to_string(nod
 cluster::Sight observe_cluster(const ClusterView& view, const cluster::ClusterState& state) {
   cluster::Sight sight = observe_nodes(view, state);
   view.leaders.see(state, sight);
-  sight.loads = view.loads.all();
-  sight.split_policy = view.split_policy;
-  sight.replace_dead_after_micros = uint64_t{view.options->replace_dead_after_s} * 1'000'000;
+  sight.loads = view.loads();
+  sight.split_policy = view.config.split_policy;
+  sight.replace_dead_after_micros = uint64_t{view.config.cluster->replace_dead_after_s} * 1'000'000;
   return sight;
-}
-
-bool runs_with_recorded_folder(const ClusterView& view, const cluster::NodeRecord& node, const PeerConnections::Peer* peer) {
-  return node.id == view.self() || (peer != nullptr && peer->identity.incarnation == node.incarnation);
 }
 
 // Replaces those of a node's damaged replicas that the cluster can do without.
@@ -55,7 +51,7 @@ std::string why_join_waits(const ClusterView& view, const cluster::Member& asker
   if (owner == nullptr || owner->incarnation == asker.incarnation) return {};
   cluster::Sight sight = observe_folders(view, *state);
   // The owner keeps its id even if its disk hangs.
-  sight.nodes[asker.id].live = runs_with_recorded_folder(view, *owner, view.connections.snapshot()->up.get(asker.id));
+  sight.nodes[asker.id].live = asker.id == view.self() || view.peers.of(asker.id)->runs_with(owner->incarnation);
   return cluster::why_not_replaced(*state, sight, asker, approved);
 }
 
@@ -64,11 +60,10 @@ std::string why_join_waits(const ClusterView& view, const cluster::Member& asker
 std::string find_unregistered_node(const ClusterView& view) {
   const ClusterView::StatePtr state = view.state();
   if (!state) return {};
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
-  for (const auto& [id, record] : state->nodes) {
-    const auto peer = peers.find(id);
-    uint32_t reads = peer == peers.end() ? record.formats_max : peer->second.formats_max;
-    if (id == view.self()) reads = view.formats_max;
+  for (const auto peers = view.peers.snapshot(); const auto& [id, record] : state->nodes) {
+    const auto& connection = peers->of(id).connection;
+    uint32_t reads = connection ? connection->identity.formats_max : record.formats_max;
+    if (id == view.self()) reads = view.config.formats_max;
     if (reads != record.formats_max) return node_label(id) + " has just started";
   }
   return {};
@@ -91,7 +86,7 @@ model::Result<cluster::RegisterNode, cluster::AdministerReply> approve_claim(con
   const ClusterView::StatePtr state = view.state();
   if (!state || !view.metadata.serving) return failure(kAgain, kNoMetadataLeader);
   if (!state->find(node)) return failure(kRefused, node_label(node) + " is not in the cluster");
-  const std::vector<cluster::JoinRequest> claims = view.claims.on(node);
+  const std::vector<cluster::JoinRequest> claims = view.metadata.claims.on(node);
   if (claims.empty())
     return failure(kAgain, "no process is waiting to replace " + node_label(node) +
                                ": start one with its --node-id and an empty data folder");
@@ -161,31 +156,31 @@ cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterStat
   using enum cluster::Impairment;
   cluster::Sight sight;
   const int64_t now = steady_millis();
-  const auto others = view.members.health();
-  const auto connections = view.connections.snapshot();
-  for (const auto& [id, node] : state.nodes) {
+  for (const auto peers = view.peers.snapshot(); const auto& [id, node] : state.nodes) {
+    const PeerState& peer = peers->of(id);
+    const bool is_self = id == view.self();
     cluster::NodeSight& seen = sight.nodes[id];
-    seen.disk = view.disk_of(id);
-    // A complete report names at least this node.
-    if (const auto* peer = connections->up.get(id)) seen.awaits_report = peer->reaches.empty();
-    seen.verdict = view.verdict_of(id);
-    if (const auto* peer = connections->up.get(id)) seen.vector_memory_bytes = peer->vector_memory_bytes;
-    if (id == view.self()) seen.vector_memory_bytes = view.vector_memory_bytes;
+    seen.disk = is_self ? view.disk_of(id) : peer.disk;
+    seen.verdict = is_self ? view.verdict() : peer.verdict();
+    if (is_self) seen.vector_memory_bytes = view.config.vector_memory_bytes;
+    if (peer.connection) {
+      seen.vector_memory_bytes = peer.connection->vector_memory_bytes;
+      seen.awaits_report = peer.connection->reaches.empty();  // a complete report names at least this node
+    }
     seen.clock_astray = seen.verdict.has_any({kClockSkewed, kStorageDamaged, kUnspecified});
     // A hung disk stores no more than a dead node does, so its replicas are rebuilt elsewhere after the same time.
     const bool hung = seen.verdict.has(kDiskHung);
-    seen.live = id == view.self() || (others->is_up(id) && !hung);
-    seen.silent_micros = hung ? uint64_t{view.verdicts.report_of(id).hung_seconds} * 1'000'000
-                              : static_cast<uint64_t>(others->silent_for(id, now) * 1'000);
+    seen.live = is_self || (peer.connection && !hung);
+    seen.silent_micros =
+        hung ? uint64_t{peer.health.hung_seconds} * 1'000'000 : static_cast<uint64_t>(peer.silent_millis(now) * 1'000);
   }
   return sight;
 }
 
 cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state) {
   cluster::Sight sight = observe_cluster(view, state);
-  const auto connections = view.connections.snapshot();
-  for (const auto& [id, record] : state.nodes) {
-    if (!runs_with_recorded_folder(view, record, connections->up.get(id))) sight.nodes[id].live = false;
+  for (const auto peers = view.peers.snapshot(); const auto& [id, record] : state.nodes) {
+    if (id != view.self() && !peers->of(id).runs_with(record.incarnation)) sight.nodes[id].live = false;
   }
   return sight;
 }
@@ -208,9 +203,9 @@ cluster::NodeRecord initial_node_record(const model::NodeIdentity& member) {
 
 void rebalance_replicas(ClusterView& view, cluster::Planner& planner, const JobStep& step) {
   const ClusterView::StatePtr state = view.state();
-  if (!state || view.handing_over) return;
+  if (!state || view.is_handing_over()) return;
   cluster::Plan plan = planner.plan(*state, observe_cluster(view, *state), steady_millis());
-  view.planner_status.set(std::move(plan.status));
+  view.metadata.planner_status.set(std::move(plan.status));
   for (const std::string& reason : plan.reasons) spdlog::info("{}", reason);
   step.set_progress(0, plan.commands.size());
   for (cluster::MetadataCommand& command : plan.commands) {
@@ -237,7 +232,7 @@ void answer_join(ClusterView& view, const net::LinkBody& body, std::chrono::stea
   if (std::string why = why_join_waits(view, request->self, /*approved=*/false); !why.empty()) {
     const ClusterView::StatePtr state = view.state();
     const cluster::NodeRecord* owner = state ? state->find(request->self.id) : nullptr;
-    if (owner != nullptr && owner->link_address != request->self.link_address) view.claims.record(*request);
+    if (owner != nullptr && owner->link_address != request->self.link_address) view.metadata.claims.record(*request);
     return reply(cluster::encode(cluster::JoinReply(cluster::JoinRefusal{std::move(why), true})));
   }
   auto done = [&view, asker = request->self, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
@@ -256,8 +251,8 @@ void answer_administer(const ClusterView& view, const SplitCoordinator& splits, 
   if (!leader || !view.metadata.started) return ask_again(kNoMetadataLeader);
   const auto request = cluster::decode_administer_request(*body);
   if (request.ok() && (request->concerns_moves() || request->verb == cluster::AdministerVerb::kReplace)) {
-    const auto peers = view.connections.peers();
-    if (peers.contains(leader) && peers.at(leader).formats_max < cluster::kPauseFormatVersion) {
+    const auto peer = view.peers.of(leader);
+    if (peer->connection && peer->connection->identity.formats_max < cluster::kPauseFormatVersion) {
       const std::string why = node_label(leader) + " runs a version without this command: finish the upgrade first";
       return reply(cluster::encode(cluster::AdministerReply{cluster::AdministerState::kRefused, why, 0}));
     }

@@ -10,6 +10,7 @@
 #include "actors/metadata/member_keeper.h"
 #include "actors/metadata/membership.h"
 #include "actors/runtime/job_loop.h"
+#include "actors/upkeep/standstill_watch.h"
 
 namespace stator::actors {
 namespace {
@@ -23,6 +24,7 @@ class MetadataState final : public JobOwner {
   MetadataState(Scheduler& scheduler, NodeContext& context, const MetadataActor::Parts& parts)
       : view_(parts.view),
         graphs_(parts.graphs),
+        standstill_(parts.standstill),
         members_(parts.view, parts.folder, parts.readers, scheduler.post()),
         splits_(parts.splits),
         scaler_(context, parts.meter) {
@@ -49,7 +51,7 @@ class MetadataState final : public JobOwner {
       if (view_.alone()) job.interval = kUpkeepInterval;
       scheduler.set(view_.alone() ? std::move(job) : cluster_job(view_, ticks, std::move(job)));
     };
-    every(25, {.kind = "clock_check", .step = [this](const JobStep&) { compare_clocks(view_); }});
+    every(25, {.kind = "clock_check", .step = [this](const JobStep&) { view_.clock.check(); }});
     every(10, {.kind = "upkeep", .paced = true, .unit = "partitions", .step = [this](const JobStep& s) { run_upkeep(s); }});
     scheduler.set({.kind = "auto_scaling",
                    .interval = std::chrono::seconds(1),
@@ -76,7 +78,7 @@ class MetadataState final : public JobOwner {
   // Each partition's leader does the work (partition_upkeep.h). This only wakes those that have something due.
   void run_upkeep(const JobStep& step) const {
     const UpkeepTime now = UpkeepClock::now();
-    view_.standstill.tick(now);
+    standstill_.tick(now);
     const std::vector<std::shared_ptr<PartitionPort>> led = view_.led.serving();
     for (const auto& port : led) {
       if (const char* failed = port->upkeep->take_failed_step())
@@ -98,6 +100,7 @@ class MetadataState final : public JobOwner {
 
   ClusterView& view_;
   GraphHandover& graphs_;
+  StandstillWatch& standstill_;
   MemberKeeper members_;
   const SplitCoordinator splits_;
   cluster::Planner planner_;
@@ -120,9 +123,9 @@ MetadataProtocol::behavior_type metadata_behavior(JobLoop* loop, MetadataState* 
 }  // namespace
 
 Job cluster_job(const ClusterView& view, int ticks, Job job) {
-  job.interval = job.delay = ticks * view.options->tick;
+  job.interval = job.delay = ticks * view.config.cluster->tick;
   job.step = [&view, run = std::move(job.step)](const JobStep& step) {
-    if (view.metadata.started && !view.stopping) run(step);
+    if (view.metadata.started && !view.is_stopping()) run(step);
   };
   return job;
 }

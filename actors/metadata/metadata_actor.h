@@ -1,7 +1,7 @@
-// The metadata actor keeps the cluster in the shape that group 0 describes: it owns the members and their health
-// (member_keeper.h), admits nodes, answers operators, moves replicas
-// and leaderships, coordinates splits, scales tables, and paces the upkeep of the partitions led here. Its jobs are listed in
-// metadata_actor.cpp. Group 0's replica itself runs in a partition actor, which this one reaches through MetadataGroup.
+// The metadata actor keeps the cluster in the shape that group 0 describes: it owns the list of members (member_keeper.h), admits
+// nodes, answers operators, moves replicas and leaderships, coordinates splits, scales tables, and paces the upkeep of the
+// partitions led here. Its jobs are listed in metadata_actor.cpp. Group 0's replica itself runs in a partition actor, which
+// this one reaches through MetadataGroup.
 #pragma once
 
 #include <chrono>
@@ -15,6 +15,7 @@ namespace stator::actors {
 
 class CapacityMeter;
 class GraphHandover;
+class StandstillWatch;
 
 // Any thread.
 class MetadataActor final : public JobActor {
@@ -24,6 +25,7 @@ class MetadataActor final : public JobActor {
   struct Parts {
     ClusterView& view;
     GraphHandover& graphs;
+    StandstillWatch& standstill;
     CapacityMeter& meter;
     storage::DataFolder& folder;
     storage::ReaderPool& readers;

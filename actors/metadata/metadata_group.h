@@ -3,10 +3,13 @@
 
 #include <atomic>
 #include <memory>
+#include <string>
 #include <utility>
 
+#include "actors/metadata/id_claims.h"
 #include "actors/replica/replica_driver.h"
 #include "cluster/metadata/metadata_machine.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
@@ -30,6 +33,10 @@ struct MetadataGroup {
   std::atomic<raft::Term> term{0};
   std::atomic<raft::Index> committed{0};
   std::atomic<raft::Index> applied{0};  // the index of the published state
+
+  // Written by the metadata actor while this replica leads.
+  IdClaims claims;
+  os::Published<std::string> planner_status;
 };
 
 }  // namespace stator::actors

@@ -41,8 +41,8 @@ void SplitCoordinator::check_partitions(const JobStep& step) const {
   const ClusterView::StatePtr state = view_.state();
   for (const auto& port : led) {
     if (state) forget_outdated_split_point(*state, *port);
-    uint64_t bytes_max = view_.split_policy.bytes;
-    if (state && cluster::outgrows_vector_memory(*state, port->partition(), port->items, view_.vector_memory_bytes))
+    uint64_t bytes_max = view_.config.split_policy.bytes;
+    if (state && cluster::outgrows_vector_memory(*state, port->partition(), port->items, view_.config.vector_memory_bytes))
       bytes_max = std::min<uint64_t>(bytes_max, 1);  // it is too large already, unless splits by size are off
     if (!port->split_wish.look(steady_micros(), bytes_max, port->bytes)) continue;
     const bool accepted = readers_.try_submit([port, state, &items = items_] {
@@ -79,13 +79,13 @@ void SplitCoordinator::ask_split_point(model::PartitionId partition, std::functi
     if (!accepted) found({{}, {}, "the node's readers are busy"});
     return;
   }
-  view_.link.load()->call(leader->node, static_cast<uint16_t>(cluster::FrameKind::kSplitPoint),
-                          cluster::encode_split_point({partition, {}, {}}), kSplitPointTimeout,
-                          [found](model::Result<net::LinkBody, net::CallError> answer) {
-                            if (!answer.ok()) return found({{}, {}, answer.error().text});
-                            auto point = cluster::decode_split_point(**answer);
-                            found(point.ok() ? std::move(*point) : cluster::SplitPoint{{}, {}, "the answer could not be read"});
-                          });
+  view_.link()->call(leader->node, static_cast<uint16_t>(cluster::FrameKind::kSplitPoint),
+                     cluster::encode_split_point({partition, {}, {}}), kSplitPointTimeout,
+                     [found](model::Result<net::LinkBody, net::CallError> answer) {
+                       if (!answer.ok()) return found({{}, {}, answer.error().text});
+                       auto point = cluster::decode_split_point(**answer);
+                       found(point.ok() ? std::move(*point) : cluster::SplitPoint{{}, {}, "the answer could not be read"});
+                     });
 }
 
 void SplitCoordinator::answer_split_point(const net::LinkBody& body, net::Reply reply) const {

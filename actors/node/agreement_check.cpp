@@ -21,8 +21,8 @@ constexpr int64_t kAwaitProfileMillis = 10'000;            // of a node that has
 }  // namespace
 
 std::vector<Job> AgreementCheck::jobs() {
-  if (view_.alone() || !view_.options->profile) return {};
-  view_.keeps_stream_records = true;
+  if (view_.alone() || !view_.config.cluster->profile) return {};
+  keeps_stream_records_ = true;
   return {cluster_job(view_, 25, {.kind = "settings_check", .step = [this](const JobStep& step) {
                                     const ClusterView::StatePtr state = view_.state();
                                     if (state && state->bootstrapped()) compare(*state);
@@ -31,51 +31,49 @@ std::vector<Job> AgreementCheck::jobs() {
 }
 
 void AgreementCheck::ask_peers(const JobStep& step) {
-  const auto known = reported_.get();
-  const auto refreshed_after = step.started() - kProfileRefreshPerPeer * std::ssize(*known);
-  const std::vector<std::string> own_keys = view_.options->profile().master_keys;
-  for (const auto connections = view_.connections.snapshot(); const auto& [id, peer] : connections->up) {
-    const auto last = known->find(id);
-    const bool same_process = last != known->end() && last->second.boot_epoch == peer.identity.boot_epoch;
-    if (same_process && !last->second.profile.needs_master_key) continue;
-    if (same_process && last->second.asked > refreshed_after && last->second.own_master_keys == own_keys) continue;
-    const auto record = [this, step, own_keys, node = id,
-                         epoch = peer.identity.boot_epoch](const model::Result<net::LinkBody, net::CallError>& response) {
+  const auto peers = view_.peers.snapshot();
+  const auto known = std::ranges::count_if(*peers, [](const auto& peer) { return peer.second.settings.has_value(); });
+  const auto refreshed_after = step.started() - kProfileRefreshPerPeer * known;
+  const std::vector<std::string> own_keys = view_.config.cluster->profile().master_keys;
+  for (const auto& [id, peer] : *peers) {
+    if (!peer.connection) continue;
+    const uint64_t epoch = peer.connection->identity.boot_epoch;
+    if (const auto& last = peer.settings; last && last->boot_epoch == epoch) {
+      if (!last->profile.needs_master_key || (last->asked > refreshed_after && last->own_master_keys == own_keys)) continue;
+    }
+    const auto record = [this, step, own_keys, node = id, epoch](const model::Result<net::LinkBody, net::CallError>& response) {
       if (!response.ok()) return;  // the next step asks again, and a lost peer is a problem of its own
       const auto reply = cluster::decode_identify_reply(**response);
       if (!reply.ok()) return step.fail("the settings of node " + std::to_string(node.value) + " could not be read");
-      reported_.update([&](ReportedByNode& all) { all[node] = {reply->profile, epoch, step.started(), own_keys}; });
+      view_.peers.record_settings(node, {reply->profile, epoch, step.started(), own_keys});
     };
-    view_.link.load()->call(id, cluster::kIdentify, {}, kProfileCallTimeout, record);
+    view_.link()->call(id, cluster::kIdentify, {}, kProfileCallTimeout, record);
   }
 }
 
 void AgreementCheck::compare(const cluster::ClusterState& state) {
-  const auto is_removed = [&](const auto& entry) { return is_former_member(&state, entry.first); };
-  const auto known = reported_.get();
-  if (std::ranges::any_of(*known, is_removed)) reported_.update([&](ReportedByNode& all) { std::erase_if(all, is_removed); });
-  const cluster::NodeProfile own = view_.options->profile();
+  const cluster::NodeProfile own = view_.config.cluster->profile();
   cluster::NodeProfiles members;
   cluster::NodeProfiles connected;
   size_t unknown = 0;
   bool awaits_some = false;
-  for (const auto& [id, node] : state.nodes) {
+  for (const auto peers = view_.peers.snapshot(); const auto& [id, node] : state.nodes) {
     if (id == view_.self() || node.phase == cluster::NodePhase::kAway) continue;
-    const auto found = known->find(id);
-    if (found == known->end()) {
+    const PeerState& peer = peers->of(id);
+    if (!peer.settings) {
       ++unknown;
-      awaits_some = awaits_some || view_.members.health()->silent_for(id, steady_millis()) < kAwaitProfileMillis;
+      awaits_some = awaits_some || peer.silent_millis(steady_millis()) < kAwaitProfileMillis;
       continue;
     }
-    cluster::NodeProfile& profile = members[id] = found->second.profile;
+    cluster::NodeProfile& profile = members[id] = peer.settings->profile;
     // A response from before this node's own reload may be two steps of a key rotation behind, and show a false conflict.
-    if (found->second.own_master_keys != own.master_keys) profile.needs_master_key = false;
-    if (view_.connections.is_up(id)) connected.emplace(id, profile);
+    if (peer.settings->own_master_keys != own.master_keys) profile.needs_master_key = false;
+    if (peer.connection) connected.emplace(id, profile);
   }
-  view_.differs_from_majority = cluster::differs_from_majority(own, connected, state.nodes.size());
+  differs_from_majority_ = cluster::differs_from_majority(own, connected, state.nodes.size());
   peer_retention_micros_ = cluster::longest_retention_s(members) * 1'000'000;
   // A node that starts long before the others must not delete records between their arrival and their first response.
-  view_.keeps_stream_records = awaits_some || unknown > members.size() || cluster::has_shorter_retention(own, members);
+  keeps_stream_records_ = awaits_some || unknown > members.size() || cluster::has_shorter_retention(own, members);
   const std::string text = model::joined(cluster::describe_differences(own, members), "; it ");
   if (text == *differences_.get()) return;
   differences_.set(text);

@@ -39,7 +39,7 @@ model::Result<void, std::string> Bootstrap::start_alone() {
 }
 
 model::Result<void, std::string> Bootstrap::start_in_cluster(net::LinkHandler& handler) {
-  const ClusterOptions& cluster = *view_.options;
+  const ClusterOptions& cluster = *view_.config.cluster;
   storage::DataFolder& folder = storage_.store->folder();
   const auto file = storage::read_cluster_file(folder.files(), folder.path());
   if (!file.ok()) return model::Failure(file.error().text());
@@ -72,7 +72,7 @@ model::Result<void, std::string> Bootstrap::start_in_cluster(net::LinkHandler& h
   }
   link_ = std::move(*link);
   transport_.attach(*link_);
-  view_.link = link_.get();
+  view_.attach(*link_);
   if (*file) return enter(**file);
   spdlog::info("waiting for a cluster node={} link={}", view_.self().value, net::to_string(cluster.listen));
   return {};
@@ -85,7 +85,7 @@ void Bootstrap::stop_link() {
 
 std::vector<Job> Bootstrap::jobs() {
   if (view_.alone()) return {};
-  const JobDuration interval = 10 * view_.options->tick;
+  const JobDuration interval = 10 * view_.config.cluster->tick;
   return {{.kind = "registration", .interval = interval, .delay = interval, .step = [this](const JobStep& step) {
              if (registered_) return step.finish_job();
              view_.metadata.started ? try_to_register(step) : try_to_join(step);
@@ -142,7 +142,8 @@ void Bootstrap::answer_bootstrap(const std::string& body, net::Reply reply) {
     if (member.id == view_.self()) self = &member;
   }
   if (self == nullptr) return refuse("the bootstrap does not name " + label);
-  if (self->incarnation != view_.incarnation) return refuse("the data folder of " + label + " was replaced meanwhile; try again");
+  if (self->incarnation != view_.incarnation())
+    return refuse("the data folder of " + label + " was replaced meanwhile; try again");
   storage::ClusterFile file;
   file.cluster_id = request->cluster_id;
   file.node = view_.self();
@@ -170,17 +171,19 @@ std::string Bootstrap::why_not_joined() const {
 std::string Bootstrap::join_request() const {
   cluster::JoinRequest request;
   request.self = view_.self_member();
-  request.version = view_.options->version;
+  request.version = view_.config.cluster->version;
   request.format_min = cluster::kLogFormatVersionMin;
-  request.format_max = view_.formats_max;
+  request.format_max = view_.config.formats_max;
   return cluster::encode(request);
 }
 
-const net::LinkAddress& Bootstrap::next_seed() { return view_.options->join[seeds_tried_++ % view_.options->join.size()]; }
+const net::LinkAddress& Bootstrap::next_seed() {
+  return view_.config.cluster->join[seeds_tried_++ % view_.config.cluster->join.size()];
+}
 
 // With a new folder. If the seed belongs to no cluster either, both go on waiting for a bootstrap.
 void Bootstrap::try_to_join(const JobStep& step) {
-  if (view_.options->join.empty()) return;
+  if (view_.config.cluster->join.empty()) return;
   const net::LinkAddress seed = next_seed();
   link_->call_address(seed, cluster::kIdentify, {}, kJoinCallTimeout, [this, seed, step](const LinkAnswer& identified) {
     if (!identified.ok()) {
@@ -190,7 +193,7 @@ void Bootstrap::try_to_join(const JobStep& step) {
     unreachable_.set({});
     const auto identity = cluster::decode_identify_reply(**identified);
     if (!identity.ok() || !identity->initialised()) return;
-    const cluster::NodeProfile own = view_.options->profile ? view_.options->profile() : cluster::NodeProfile{};
+    const cluster::NodeProfile own = view_.config.cluster->profile ? view_.config.cluster->profile() : cluster::NodeProfile{};
     if (const std::string conflict = cluster::master_key_conflict(own, identity->self.id, identity->profile); !conflict.empty())
       return join_answered(cluster::JoinRefusal{"it " + conflict + ". Give it the cluster's key with --master-key"}, step);
     link_->call_address(seed, cluster::kJoin, join_request(), kJoinCallTimeout, [this, seed, step](const LinkAnswer& joined) {
@@ -234,7 +237,7 @@ void Bootstrap::try_to_register(const JobStep& step) {
   if (!leader) {
     // All nodes may have moved while they were down. --join knows where one of them listens now, and a handshake tells each side
     // where the other is (PeerHandler::refuse()).
-    if (view_.options->join.empty()) return;
+    if (view_.config.cluster->join.empty()) return;
     return link_->call_address(next_seed(), cluster::kIdentify, {}, kJoinCallTimeout, [step](const LinkAnswer&) {});
   }
   // As a request of any other node: answered here, or relayed to the leader.

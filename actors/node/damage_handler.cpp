@@ -23,7 +23,7 @@ std::vector<Job> DamageHandler::jobs() {
   if (view_.alone()) return {check};
   const auto release = [this](const JobStep& step) {
     const std::optional<std::string> damage = storage_.observer.damage();
-    if (!damage || view_.handing_over || !storage_.can_give_up() || !bootstrap_.registered()) return;
+    if (!damage || view_.is_handing_over() || !storage_.can_give_up() || !bootstrap_.registered()) return;
     if (!storage_.readers->try_submit([this, step, damage] { repair(step, *damage); })) step.fail(kReadersBusyWithDamage);
   };
   return {cluster_job(view_, 25, check), cluster_job(view_, 25, {.kind = "damage_release", .step = release})};
@@ -56,7 +56,7 @@ void DamageHandler::repair(const JobStep& step, const std::string& damage) {
 
 // Without `replicas` it asks for the whole folder.
 void DamageHandler::ask_for_release(const JobStep& step, const std::string& damage, std::vector<model::ReplicaId> replicas) {
-  cluster::AdministerRequest request{cluster::AdministerVerb::kCondemn, view_.self(), view_.incarnation};
+  cluster::AdministerRequest request{cluster::AdministerVerb::kCondemn, view_.self(), view_.incarnation()};
   request.replicas = std::move(replicas);
   const auto answered = [this, step, damage](const model::Result<std::string, std::string>& answer) {
     if (!answer.ok()) return step.fail(answer.error());

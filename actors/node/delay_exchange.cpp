@@ -15,11 +15,7 @@ void DelayExchange::tick(std::chrono::steady_clock::time_point now) {
   if (now < period_end_) return;
   period_end_ = now + os::BackgroundRate::kPeriod;
   const model::LateRequests own = own_->take();
-  if (auto* link = view_.link.load(); link != nullptr && own.all != 0) {
-    const std::string body = cluster::encode_late_requests(own);
-    for (const model::NodeId node : view_.connections.reached())
-      (void)link->send(node, net::LinkClass::kControl, static_cast<uint16_t>(cluster::FrameKind::kLateRequests), body);
-  }
+  if (own.all != 0) view_.broadcast(cluster::FrameKind::kLateRequests, cluster::encode_late_requests(own));
   add(own);
   const os::MutexLock lock(mutex_);
   budget_.update(std::exchange(in_period_, {}));

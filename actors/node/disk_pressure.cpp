@@ -22,8 +22,8 @@ RoomByNode room_by_node(const ClusterView& view, const DiskGuard& disk) {
   using enum cluster::DiskRoom;
   const auto room = [](bool full, bool exhausted) { return exhausted ? kExhausted : full ? kReserveOnly : kAmple; };
   RoomByNode rooms{{view.self(), room(disk.was_low(), disk.was_exhausted())}};
-  for (const model::NodeId peer : view.connections.reached()) {
-    const cluster::HealthReport report = view.verdicts.report_of(peer);
+  for (const model::NodeId peer : view.peers.snapshot()->connected()) {
+    const cluster::HealthReport report = view.peers.of(peer)->health;
     rooms[peer] = room(report.verdict.has(cluster::Impairment::kDiskFull), report.disk_exhausted);
   }
   return rooms;
@@ -46,9 +46,9 @@ std::vector<std::optional<cluster::DiskRoom>> room_of_voters(const ClusterView& 
 
 bool is_any_disk_full(const ClusterView& view) {
   constexpr auto kFull = cluster::Impairment::kDiskFull;
-  const auto peers = view.verdicts.peers.get();
+  const auto peers = view.peers.snapshot();
   return view.verdict().has(kFull) ||
-         std::ranges::any_of(*peers, [](const auto& peer) { return peer.second.verdict.has(kFull); });
+         std::ranges::any_of(*peers, [](const auto& peer) { return peer.second.health.verdict.has(kFull); });
 }
 
 void update_majority_room(const ClusterView& view, const DiskGuard& disk) {

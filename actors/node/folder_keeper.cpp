@@ -67,7 +67,7 @@ void FolderKeeper::measure_disk() {
   // This comes first, so that a copy that ends meanwhile is counted twice rather than not at all.
   disk.replica_bytes = held_replica_bytes(view_, is_new_);
   disk.free_bytes = storage_.files->free_bytes(path);
-  if (disk.free_bytes == UINT64_MAX) return view_.facts.set_own_disk(std::nullopt);
+  if (disk.free_bytes == UINT64_MAX) return view_.publish_disk(std::nullopt);
   const uint64_t for_compactions = disk.free_bytes - std::min(disk.free_bytes, storage_.store->items().engine().spare_bytes());
   disk.reserved_bytes = for_compactions + storage_.disk->kept_from_jobs();
   disk.reserved_bytes += update_copy_margin(disk.takes_copies());
@@ -76,7 +76,7 @@ void FolderKeeper::measure_disk() {
   const std::filesystem::space_info space = std::filesystem::space(path, error);
   // As in df, blocks that only root may use do not count.
   if (!error) disk.size_bytes = space.capacity - space.free + space.available;
-  view_.facts.set_own_disk(disk);
+  view_.publish_disk(disk);
 }
 
 void FolderKeeper::manage_space() {
@@ -107,9 +107,9 @@ uint64_t FolderKeeper::update_copy_margin(bool has_room) {
 storage::Result<void> FolderKeeper::record_format() {
   const ClusterView::StatePtr state = view_.state();
   if (view_.alone() || !state || !state->bootstrapped() || state->active_version <= recorded_format_) return {};
-  if (state->active_version > view_.formats_max) return {};  // this build is not one that reads it
+  if (state->active_version > view_.config.formats_max) return {};  // this build is not one that reads it
   auto raised =
-      storage::raise_needed_build(*storage_.files, storage_.store->folder().path(), {state->active_version, view_.build});
+      storage::raise_needed_build(*storage_.files, storage_.store->folder().path(), {state->active_version, view_.config.build});
   if (raised.ok()) recorded_format_ = state->active_version;
   return raised;
 }

@@ -14,9 +14,8 @@ namespace stator::actors {
 namespace {
 
 constexpr std::chrono::milliseconds kHealthInterval{1'000 / cluster::kHealthSamplesPerSecond};
-// A peer's figures are compared for so many samples, and its verdict is believed for so many.
+// A peer's figures are compared for so many samples. Its verdict is believed for longer (PeerState).
 constexpr int kFiguresValidSamples = 3;
-constexpr int kVerdictValidSamples = 20;
 
 // The watchdog's samples after which a stuck node no longer counts on its health check.
 constexpr int kCheckOverdueSamples = 8;
@@ -34,46 +33,41 @@ void log_verdict(cluster::Verdict verdict, bool stuck) {
 
 }  // namespace
 
-HealthKeeper::HealthKeeper(ClusterView& view, const NodeStorage& storage, LeaderReports& reports, GraphHandover& graphs,
-                           const net::AccessGuard* guard)
-    : view_(view), storage_(storage), reports_(reports), graphs_(graphs), guard_(guard), drain_(view, storage), syncs_(storage) {
+HealthKeeper::HealthKeeper(ClusterView& view, const NodeStorage& storage, NodeHealth& health, const AgreementCheck& agreement,
+                           LeaderReports& reports, GraphHandover& graphs, const net::AccessGuard* guard)
+    : view_(view),
+      storage_(storage),
+      health_(health),
+      agreement_(agreement),
+      reports_(reports),
+      graphs_(graphs),
+      guard_(guard),
+      drain_(view, storage),
+      syncs_(storage) {
   if (!drain_.drained()) return;
   spdlog::info("this node stays drained until `stator cluster undrain`");
-  view_.verdicts.own = cluster::Verdict{cluster::Impairment::kDrained};
-  view_.verdicts.sheds_clients = true;
+  view_.publish_verdict(cluster::Verdict{cluster::Impairment::kDrained});
+  health_.set_sheds_clients(true);
 }
 
 std::vector<Job> HealthKeeper::jobs() {
   const auto step = [this](const JobStep&) {
-    if (view_.metadata.started && !view_.stopping) check();
+    if (view_.metadata.started && !view_.is_stopping()) check();
     reports_since_check_ = 0;
   };
   return {Job{.kind = "health_check", .interval = kHealthInterval, .step = step}};
 }
 
-void HealthKeeper::receive(model::NodeId from, const cluster::HealthReport& report) {
-  const os::MutexLock lock(mutex_);
-  received_[from] = report;
-}
-
 // If the metadata actor or its ticker is stuck, nobody hands the leaderships over, and the link's heartbeats keep resting groups
 // from electing. Then the node leaves its peers, as if it had died.
 void HealthKeeper::report_stall(const std::string& executors) {
-  {
-    const os::MutexLock lock(mutex_);
-    stuck_executors_ = executors;
-  }
+  stuck_executors_.set(executors);
   const bool overdue = ++reports_since_check_ > kCheckOverdueSamples;
-  net::Mesh* link = view_.link;
+  net::Mesh* link = view_.link();
   if (link == nullptr) return;
   const bool isolates = overdue && !executors.empty();
   if (isolates && !isolated_) link->set_peers({});
-  if (std::exchange(isolated_, isolates) && !isolates) view_.verdicts.reconnect = true;
-}
-
-std::string HealthKeeper::stuck_executors() const {
-  const os::MutexLock lock(mutex_);
-  return stuck_executors_;
+  if (std::exchange(isolated_, isolates) && !isolates) view_.request_reconnect();
 }
 
 void HealthKeeper::stop() {
@@ -86,14 +80,13 @@ void HealthKeeper::check() {
   cluster::HealthReport own = judge_.judge(sample);
   own.disk_exhausted = storage_.disk->was_exhausted();
   // Draining is a preference. If every other node has failed since, clients are better served here than nowhere.
-  const bool last_resort = own.verdict.has(cluster::Impairment::kDrained) && view_.metadata.confirmed &&
-                           view_.monitor.has_majority(view_.self()) && !other_node_takes_clients(view_);
-  view_.verdicts.sheds_clients =
-      !(last_resort ? own.verdict.without(cluster::Impairment::kDrained) : own.verdict).takes_clients();
-  const bool changed = view_.verdicts.own.exchange(own.verdict) != own.verdict;
+  const bool last_resort = own.verdict.has(cluster::Impairment::kDrained) && view_.metadata.confirmed && view_.has_majority() &&
+                           !other_node_takes_clients(view_);
+  health_.set_sheds_clients(!(last_resort ? own.verdict.without(cluster::Impairment::kDrained) : own.verdict).takes_clients());
+  const bool changed = view_.publish_verdict(own.verdict);
   if (view_.alone()) return;
   send_reports(own);
-  if (std::exchange(any_disk_full_, is_any_disk_full(view_)) || any_disk_full_) update_majority_room(view_, *storage_.disk);
+  follow_full_disks();
   if (changed) {
     log_verdict(own.verdict, sample.facts.has(cluster::Impairment::kDiskHung));
     reports_.send_all(std::nullopt);
@@ -103,22 +96,14 @@ void HealthKeeper::check() {
   release_waiting_requests(own.verdict.has(cluster::Impairment::kDiskHung));
 }
 
-// Publishes the peers' verdicts, and returns the reports whose figures are recent.
-std::vector<cluster::HealthReport> HealthKeeper::collect_reports() {
-  {
-    const os::MutexLock lock(mutex_);
-    for (const auto& [node, report] : std::exchange(received_, {})) peers_[node] = {report};
-  }
-  if (peers_.empty()) return {};
-  std::erase_if(peers_, [](const auto& peer) { return peer.second.age == kVerdictValidSamples; });
-  std::map<model::NodeId, cluster::HealthReport> all;
-  std::vector<cluster::HealthReport> recent;
-  for (auto& [node, peer] : peers_) {
-    all.emplace(node, peer.report);
-    if (++peer.age <= kFiguresValidSamples) recent.push_back(peer.report);
-  }
-  view_.verdicts.peers.set(std::move(all));
-  return recent;
+// One more update after the last full disk lifts the restrictions. If a report arrives during that update, it may have set new
+// ones, so it is repeated.
+void HealthKeeper::follow_full_disks() {
+  const auto peers = view_.peers.snapshot();
+  const bool any_full = is_any_disk_full(view_);
+  if (!any_full && !may_restrict_room_) return;
+  update_majority_room(view_, *storage_.disk);
+  may_restrict_room_ = any_full || view_.peers.snapshot() != peers;
 }
 
 cluster::HealthSample HealthKeeper::take_sample() {
@@ -127,8 +112,8 @@ cluster::HealthSample HealthKeeper::take_sample() {
   sample.facts.set(Impairment::kDrained, drain_.drained());
   sample.facts.set(Impairment::kDiskFull, storage_.disk->was_low());
   sample.facts.set(Impairment::kStorageDamaged, storage_.observer.damaged());
-  sample.facts.set(Impairment::kClockSkewed, view_.clock_astray);
-  sample.facts.set(Impairment::kSettingsDiffer, view_.differs_from_majority);
+  sample.facts.set(Impairment::kClockSkewed, view_.clock.is_skewed());
+  sample.facts.set(Impairment::kSettingsDiffer, agreement_.differs_from_majority());
   if (const auto users = guard_ != nullptr && guard_->required() ? guard_->directory() : nullptr) {
     sample.unopened_secrets = users->unopened_secrets();
     sample.facts.set(Impairment::kKeysUnusable, users->opens_no_secret());
@@ -136,7 +121,10 @@ cluster::HealthSample HealthKeeper::take_sample() {
   if (view_.alone()) return sample;
   // Peers of every release know what to do about a hung disk, and a stuck node needs the same.
   sample.facts.set(Impairment::kDiskHung, !stuck_executors().empty());
-  sample.peers = collect_reports();
+  view_.peers.age_health_reports();
+  for (const auto peers = view_.peers.snapshot(); const auto& [id, peer] : *peers) {
+    if (peer.health_age <= kFiguresValidSamples) sample.peers.push_back(peer.health);
+  }
   sample.sync_ms = syncs_.latest_ms();
   sample.waiting_ms = syncs_.waiting_ms();
   // Until its state is confirmed a node is still starting, which is no fault, and it knows no users.
@@ -145,21 +133,17 @@ cluster::HealthSample HealthKeeper::take_sample() {
   sample.metadata_index = metadata.applied;
   sample.awaits_metadata = metadata.leader == 0 || metadata.committed > sample.metadata_index;
   // Counting the voters takes longer, and a leader implies a majority.
-  sample.has_majority = view_.metadata_leader() || view_.monitor.has_majority(view_.self());
+  sample.has_majority = view_.metadata_leader() || view_.has_majority();
   return sample;
 }
 
 // A cluster in which all is well sends nothing. The end of a fault is repeated, in case a connection breaks at that moment.
 void HealthKeeper::send_reports(const cluster::HealthReport& own) {
   broadcasts_left_ = !own.verdict.sound() || own.wants_reports ? kFiguresValidSamples : std::max(broadcasts_left_ - 1, 0);
-  if (broadcasts_left_ == 0 && peers_.empty()) return;
-  const std::string body = cluster::encode_health_report(own);
-  for (const model::NodeId node : view_.connections.reached()) {
-    const auto peer = peers_.find(node);
-    const bool asked = peer != peers_.end() && peer->second.report.wants_reports;
-    if (broadcasts_left_ == 0 && !asked) continue;
+  for (const auto peers = view_.peers.snapshot(); const auto& [id, peer] : *peers) {
     // If the queue is full, the next report takes the place of this one.
-    (void)view_.link.load()->send(node, net::LinkClass::kControl, static_cast<uint16_t>(cluster::FrameKind::kHealth), body);
+    if (peer.connection && (broadcasts_left_ != 0 || peer.health.wants_reports))
+      view_.send(id, cluster::FrameKind::kHealth, cluster::encode_health_report(own));
   }
 }
 
@@ -169,7 +153,7 @@ void HealthKeeper::send_reports(const cluster::HealthReport& own) {
 void HealthKeeper::release_waiting_requests(bool hung) {
   constexpr int64_t kReconnectAt = 2, kAbandonEvery = 4;
   hung_samples_ = hung ? hung_samples_ + 1 : 0;
-  if (hung_samples_ == kReconnectAt) view_.verdicts.reconnect = true;
+  if (hung_samples_ == kReconnectAt) view_.request_reconnect();
   if (!hung || hung_samples_ % kAbandonEvery != 0) return;
   view_.metadata.mailbox->push(DiskHung{});
   for (const HeldReplicas::Held& held : view_.replicas.all()) held.mailbox->push(DiskHung{});

@@ -10,14 +10,16 @@
 #include "actors/node/node_health.h"
 #include "actors/router/router.h"
 #include "cluster/metadata/report_schedule.h"
+#include "consumers/idle_members.h"
 #include "os/mutex.h"
 
 namespace stator::actors {
 
 class LeaderReports {
  public:
-  LeaderReports(ClusterView& view, Router& router, NodeHealth& health, MetadataActor& metadata, const CapacityMeter& meter)
-      : view_(view), router_(router), health_(health), metadata_(metadata), meter_(meter) {}
+  LeaderReports(ClusterView& view, Router& router, NodeHealth& health, MetadataActor& metadata, const CapacityMeter& meter,
+                const consumers::IdleMembers& idle_members)
+      : view_(view), router_(router), health_(health), metadata_(metadata), meter_(meter), idle_members_(idle_members) {}
 
   // This node has begun or ceased to serve a partition, or the partition has changed.
   void announce(const cluster::Report::Leadership& leadership);
@@ -39,9 +41,13 @@ class LeaderReports {
   NodeHealth& health_;
   MetadataActor& metadata_;
   const CapacityMeter& meter_;
+  const consumers::IdleMembers& idle_members_;
   os::Mutex send_mutex_;  // a change is sent after any complete report that lacks it
   cluster::ReportSchedule schedule_ GUARDED_BY(send_mutex_);
   std::atomic<bool> running_{true};
 };
+
+// What IdleMembers learns from the reports of other nodes.
+consumers::IdleMembers::Peers idle_member_peers(const ClusterView& view);
 
 }  // namespace stator::actors

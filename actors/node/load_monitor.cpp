@@ -42,7 +42,7 @@ void LoadMonitor::add_problems(monitoring::Problems& problems) const {
 
 void LoadMonitor::measure(JobTime now) {
   const ClusterView::StatePtr state = view_.state();
-  if (!state || view_.stopping || now <= measured_at_) return;
+  if (!state || view_.is_stopping() || now <= measured_at_) return;
   const double seconds = std::chrono::duration<double>(now - std::exchange(measured_at_, now)).count();
   measure_node(seconds);
   auto before = std::exchange(watches_, {});
@@ -83,7 +83,7 @@ void LoadMonitor::measure(JobTime now) {
   report.waiting = waits_.waiting();
   report.has_waited = waits_.has_waited();
   for (const auto& [id, watch] : watches_) report.replicas.push_back(watch.load());
-  view_.loads.set(view_.self(), std::move(report));
+  view_.publish_load(std::move(report));
   hot_keys_.set(std::move(hot_keys));
 }
 
@@ -102,7 +102,7 @@ double LoadMonitor::pressure_on(const cluster::LoadWatch& watch, double node_wor
   const double cost = cluster::cores_per_work(cpu_, node_work);
   const double share = node_work > 0 ? work.total() / node_work : 0;
   const double waiting = share * cluster::waiting_caused_by(node_work, waits_.waiting());
-  const auto items_max = static_cast<double>(view_.split_policy.items_per_second);
+  const auto items_max = static_cast<double>(view_.config.split_policy.items_per_second);
   return std::max({cpu_.cores > 0 ? work.total() * cost / cpu_.cores / cluster::kBusyUtilization : 0,
                    waiting / cluster::kBusyUtilization, work.writes * cost / cluster::kPartitionCoresMax,
                    items_max > 0 ? watch.items_per_second() / items_max : 0, watch.limit_share() / cluster::kAtLimitShare});

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/metadata/cluster_view.h"
+#include "actors/node/agreement_check.h"
 #include "actors/node/node_storage.h"
 #include "actors/runtime/node_context.h"
 
@@ -13,8 +14,8 @@ namespace stator::actors {
 
 class LocalContext final : public NodeContext {
  public:
-  LocalContext(const ClusterView& view, const NodeStorage& storage, net::Dispatcher& dispatcher)
-      : view_(view), storage_(storage), dispatcher_(dispatcher) {}
+  LocalContext(const ClusterView& view, const NodeStorage& storage, const AgreementCheck& agreement, net::Dispatcher& dispatcher)
+      : view_(view), storage_(storage), agreement_(agreement), dispatcher_(dispatcher) {}
 
   ClusterView::StatePtr state() const override { return view_.state(); }
   bool has_confirmed_state() const override { return view_.alone() || view_.metadata.confirmed; }
@@ -28,8 +29,8 @@ class LocalContext final : public NodeContext {
     for (const auto& port : view_.led.serving()) partitions.push_back(port->partition());
     return partitions;
   }
-  bool trusts_clock() const override { return !view_.clock_astray; }
-  bool keeps_stream_records() const override { return view_.keeps_stream_records; }
+  bool trusts_clock() const override { return !view_.clock.is_skewed(); }
+  bool keeps_stream_records() const override { return agreement_.keeps_stream_records(); }
   bool short_of_disk() const override { return storage_.disk->low(); }
 
   void submit(cluster::MetadataCommand command, net::Done done) override {
@@ -40,14 +41,15 @@ class LocalContext final : public NodeContext {
     net::CallContext context;
     context.deadline = deadline;
     const uint64_t number = ++calls_ << 20;  // the ids of a request's parts differ in the low bits
-    std::memcpy(context.request_id.data(), &view_.boot_epoch, sizeof view_.boot_epoch);
-    std::memcpy(context.request_id.data() + sizeof view_.boot_epoch, &number, sizeof number);
+    std::memcpy(context.request_id.data(), &view_.config.boot_epoch, sizeof view_.config.boot_epoch);
+    std::memcpy(context.request_id.data() + sizeof view_.config.boot_epoch, &number, sizeof number);
     return context;
   }
 
  private:
   const ClusterView& view_;
   const NodeStorage& storage_;
+  const AgreementCheck& agreement_;
   net::Dispatcher& dispatcher_;
   std::atomic<uint64_t> calls_{0};
 };

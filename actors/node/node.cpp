@@ -2,6 +2,7 @@
 #include "actors/node/node.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -16,7 +17,6 @@
 #include "actors/node/folder_keeper.h"
 #include "actors/node/health_keeper.h"
 #include "actors/node/job_sampler.h"
-#include "actors/node/lease_exchange.h"
 #include "actors/node/load_monitor.h"
 #include "actors/node/local_context.h"
 #include "actors/node/node_problems.h"
@@ -31,17 +31,31 @@
 #include "actors/regions/region_control.h"
 #include "actors/runtime/clock.h"
 #include "actors/runtime/job_board.h"
+#include "actors/runtime/job_leases.h"
 #include "actors/runtime/ticker.h"
 #include "actors/streams/streams_actor.h"
 #include "cluster/metadata/planner/vector_placement.h"
 #include "net/gateway/access_guard.h"
 #include "os/mutex.h"
+#include "os/random.h"
 
 namespace stator::actors {
 namespace {
 
 constexpr std::chrono::seconds kTriggerStopTimeout{3};
 constexpr int kNotJoinedRetryMs = 100;
+
+NodeConfig node_config(const NodeOptions& options) {
+  NodeConfig config{.cluster = options.cluster,
+                    .formats_max = options.formats_max,
+                    .boot_epoch = os::random<uint64_t>(),
+                    .vector_memory_bytes = std::max(options.vectors.memory_bytes, cluster::kNoVectorMemory),
+                    .split_policy = options.splits,
+                    .build = options.build,
+                    .stream_retention_micros = options.stream_retention_micros};
+  config.split_policy.throttling = options.throttling;
+  return config;
+}
 
 }  // namespace
 
@@ -53,8 +67,8 @@ struct Node::Parts {
         works_in_place(options.home != nullptr),
         storage(options, metrics),
         view(
-            options.cluster, options.formats_max, [this] { return storage.observer.damaged(); }, metrics),
-        context(view, storage, node),
+            node_config(options), [this] { return storage.observer.damaged(); }, metrics),
+        context(view, storage, agreement, node),
         load(view, storage, options.read_cpu),
         delays(view, *storage.background, options.client_delays),
         health(view, storage, options.store_failed),
@@ -85,11 +99,15 @@ struct Node::Parts {
   os::Mutex stop_mutex;  // orders stop() after problems(), which looks at the storage
   NodeStorage storage;
   ClusterView view;
+  AgreementCheck agreement{view};
   LocalContext context;
+  StandstillWatch standstill;
+  consumers::IdleMembers idle_members{idle_member_peers(view)};
+  JobLeases job_leases{
+      {std::bind_front(&PeerTable::is_leased, &view.peers), std::bind_front(&PeerTable::age_leases, &view.peers)}};
   LoadMonitor load;
   DelayExchange delays;
   JobSampler job_sampler;
-  AgreementCheck agreement{view};
   const std::shared_ptr<JobBoard> board = std::make_shared<JobBoard>();
   std::shared_ptr<caf::actor_system> system;
 
@@ -139,13 +157,8 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
     announce_synced_items(p.view, p.health, synced);
   };
   if (auto opened = p.storage.open(options, items_synced); !opened.ok()) return opened;
-  p.view.build = options.build;
-  p.view.stream_retention_micros = options.stream_retention_micros;
+  p.view.set_incarnation(p.storage.incarnation());
   p.folder.emplace(p.view, p.storage);
-  p.view.incarnation = p.storage.incarnation();
-  p.view.vector_memory_bytes = std::max(options.vectors.memory_bytes, cluster::kNoVectorMemory);
-  p.view.split_policy = options.splits;
-  p.view.split_policy.throttling = options.throttling;
   p.system = start_actor_system(options.actor_threads);
   p.router.emplace(p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
                    StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
@@ -154,9 +167,9 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
                    SearchServices{options.search_threads, p.storage.vectors.get()});
   p.router->set_full_disks([&p](model::NodeId node) { return p.view.verdict_of(node).has(cluster::Impairment::kDiskFull); });
   p.router->set_memory(*p.storage.memory);
-  p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
+  p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter(), p.idle_members);
   p.graphs.emplace(p.view, *p.storage.vectors);
-  p.keeper.emplace(p.view, p.storage, *p.reports, *p.graphs, options.triggers.guard);
+  p.keeper.emplace(p.view, p.storage, p.health, p.agreement, *p.reports, *p.graphs, options.triggers.guard);
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
                                                                   p.storage, p.view, *p.router, *p.reports, p.metrics));
   if (options.region) {
@@ -168,7 +181,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
     p.metrics.on_collect([&journals = *journals](monitoring::Scrape& out) { journals.collect(out); });
   }
   p.replicas.emplace(options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport,
-                                                    *p.reports, p.health, p.metrics, p.job_actors, *p.replicator});
+                                                    *p.reports, p.health, p.metrics, p.job_actors, *p.replicator, p.standstill});
   p.bootstrap.emplace(p.view, p.storage, *p.replicas, p.transport, p.health);
   p.damage.emplace(p.view, p.storage, *p.bootstrap, p.metadata);
   p.peers.emplace(
@@ -191,20 +204,21 @@ void Node::start_actors(const NodeOptions& options) {
                            p.keeper->jobs(), p.folder->jobs()})
     jobs.insert(jobs.end(), more.begin(), more.end());
   const SplitCoordinator splits(p.view, p.storage.store->items(), *p.storage.readers);
-  p.metadata.start(
-      runtime, {p.view, *p.graphs, p.throttle.meter(), p.storage.store->folder(), *p.storage.readers, splits, std::move(jobs)});
+  p.metadata.start(runtime, {p.view, *p.graphs, p.standstill, p.throttle.meter(), p.storage.store->folder(), *p.storage.readers,
+                             splits, std::move(jobs)});
 
   // Before triggers check their users' rights.
   if (options.cluster && options.triggers.guard != nullptr) options.triggers.guard->lease().attach(*this);
-  p.streams.start(runtime,
-                  {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros, p.ask_drained(),
-                   options.triggers, [&view = p.view] { return view.self().value; }, &p.view.idle_members});
+  p.streams.start(runtime, {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros,
+                            p.ask_drained(), options.triggers, [&view = p.view] { return view.self().value; }, &p.idle_members});
 
   ArchiveServices archive = archive_services(options, p.storage, p.context, p.metrics);
   archive.clock_runs = [&view = p.view] { return view.clock.runs(); };
-  archive.leases = &p.view.job_leases;
-  archive.can_keep_jobs = [&view = p.view] { return can_keep_jobs(view); };
-  archive.announce_leases = [&view = p.view](const JobLeases::Names& names) { announce_job_leases(view, names); };
+  archive.leases = &p.job_leases;
+  archive.can_keep_jobs = [&view = p.view] { return view.can_keep_jobs(); };
+  archive.announce_leases = [&view = p.view](const JobLeases::Names& names) {
+    view.broadcast(cluster::FrameKind::kJobLeases, cluster::encode_job_leases(names));
+  };
   p.backup.start(runtime, archive);
   p.archive = archive;
   const auto in_touch = [&view = p.view] { return view.alone() || view.metadata_leader(); };
@@ -218,7 +232,7 @@ model::Result<void, std::string> Node::enter_cluster() {
     p.storage.give_up_if_damaged();
     return model::Failure(p.storage.observer.damaged() ? p.storage.with_remedy(entered.error()) : entered.error());
   }
-  p.ticker.emplace([this](Ticker::Time now) { tick(now); }, p.view.alone() ? kUpkeepInterval : p.view.options->tick,
+  p.ticker.emplace([this](Ticker::Time now) { tick(now); }, p.view.alone() ? kUpkeepInterval : p.view.config.cluster->tick,
                    p.view.alone() ? nullptr : &p.view.ticks);
   return {};
 }
@@ -247,17 +261,17 @@ void Node::hand_over() {
 void Node::requests_ended() {
   Parts& p = *parts_;
   flush_archive(p.archive, [&] { return p.health.is_serving_member() && (p.view.alone() || has_majority()); });
-  if (!p.view.handing_over) hand_over_leaderships(p.view, *p.graphs);
+  if (!p.view.is_handing_over()) hand_over_leaderships(p.view, *p.graphs);
 }
 
 void Node::stop() {
   Parts& p = *parts_;
-  if (p.view.stopping) return;
+  if (p.view.is_stopping()) return;
   p.streams.stop_triggers({});
   if (p.region) p.region->stop();
   {
     const os::MutexLock lock(p.stop_mutex);
-    p.view.stopping = true;
+    p.view.begin_stop();
   }
   for (JobActor* actor : p.job_actors) actor->stop();  // they are clients of the rest
   if (p.ticker) p.ticker->stop();
@@ -293,7 +307,7 @@ std::unique_ptr<net::DispatchBatch> Node::new_batch() {
 monitoring::Problems Node::problems() const {
   Parts& p = *parts_;
   const os::MutexLock lock(p.stop_mutex);
-  if (p.view.stopping) return {};
+  if (p.view.is_stopping()) return {};
   monitoring::Problems problems = p.region ? p.region->problems() : monitoring::Problems();
   for (monitoring::Problem& problem : p.streams.problems()) problems.push_back(std::move(problem));
   p.agreement.add_problems(problems);
@@ -310,9 +324,9 @@ void Node::report_stall(const std::string& executors) { parts_->keeper->report_s
 bool Node::forwards() const { return !parts_->view.alone(); }
 bool Node::ready() const { return parts_->health.ready(); }
 bool Node::routable() const { return parts_->health.routable(); }
-bool Node::sheds_clients() const { return parts_->view.verdicts.sheds_clients; }
+bool Node::sheds_clients() const { return parts_->health.sheds_clients(); }
 bool Node::caught_up() const { return parts_->health.caught_up(); }
-bool Node::has_majority() const { return parts_->view.monitor.has_majority(parts_->view.self()); }
+bool Node::has_majority() const { return parts_->view.has_majority(); }
 bool Node::fully_replicated() const { return parts_->view.fully_replicated(); }
 model::NodeId Node::id() const { return parts_->view.self(); }
 bool Node::leads_metadata() const { return parts_->context.leads_metadata(); }

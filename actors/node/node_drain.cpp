@@ -43,8 +43,8 @@ std::string drain_progress(const ClusterView& view, bool drained) {
 }  // namespace
 
 bool other_node_takes_clients(const ClusterView& view) {
-  return std::ranges::any_of(view.connections.reached(),
-                             [&](model::NodeId peer) { return view.verdict_of(peer).takes_clients(); });
+  return std::ranges::any_of(*view.peers.snapshot(),
+                             [](const auto& peer) { return peer.second.connection && peer.second.verdict().takes_clients(); });
 }
 
 NodeDrain::NodeDrain(const ClusterView& view, const NodeStorage& storage)
@@ -60,9 +60,10 @@ void NodeDrain::administer(const cluster::AdministerRequest& request, std::chron
     return reply(drain_response(DrainState::kAgain, view_.self(), " is not in a cluster yet"));
   if (node == view_.self()) return change(request, std::move(reply));
   if (!state->find(node)) return reply(drain_response(DrainState::kRefused, node, " is not in the cluster"));
-  if (!view_.connections.is_up(node))
+  const auto peer = view_.peers.of(node);
+  if (!peer->connection)
     return reply(drain_response(DrainState::kAgain, node, " is unreachable: it has to run for this command"));
-  if ((view_.connections.features(node) & cluster::kReadsHealthReports) == 0)
+  if ((peer->features() & cluster::kReadsHealthReports) == 0)
     return reply(drain_response(DrainState::kRefused, node, " runs a version that cannot be drained: upgrade it first"));
   view_.relay(node, cluster::kAdminister, std::make_shared<const std::string>(cluster::encode(request)), deadline,
               std::move(reply));

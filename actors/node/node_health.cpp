@@ -18,7 +18,7 @@ constexpr auto kReplayTimeout = std::chrono::seconds(120);  // for a long log, a
 bool NodeHealth::is_serving_member() const {
   if (failed_ || !view_.metadata.started) return false;
   const ClusterView::StatePtr state = view_.state();
-  if (!state || view_.stopping || is_former_member(state.get(), view_.self())) return false;
+  if (!state || view_.is_stopping() || is_former_member(state.get(), view_.self())) return false;
   return view_.alone() ? view_.metadata.serving.load() : state->bootstrapped() && view_.metadata.confirmed;
 }
 
@@ -30,12 +30,12 @@ bool NodeHealth::ready() const {
   });
 }
 
-bool NodeHealth::routable() const { return !view_.verdicts.sheds_clients && reaches_leaders(); }
+bool NodeHealth::routable() const { return !sheds_clients_ && reaches_leaders(); }
 
 // With a majority, requests wait for the elections. Without one, partitions whose own replicas are reachable still serve.
 bool NodeHealth::reaches_leaders() const {
   if (!is_serving_member()) return false;
-  if (view_.monitor.has_majority(view_.self())) return true;
+  if (view_.has_majority()) return true;
   const ClusterView::StatePtr state = view_.state();
   for (const auto& [id, partition] : state->partitions) {
     if (view_.has_leader(id)) return true;

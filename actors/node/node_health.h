@@ -24,6 +24,9 @@ class NodeHealth {
   bool ready() const;
   bool routable() const;
   bool caught_up() const;
+  // Clients should use other nodes. HealthKeeper decides this.
+  bool sheds_clients() const { return sheds_clients_; }
+  void set_sheds_clients(bool sheds) { sheds_clients_ = sheds; }
   // Whether the node takes part in its cluster, even if it is drained.
   bool is_serving_member() const;
   // The node will never be ready again. The caller has logged why.
@@ -48,6 +51,7 @@ class NodeHealth {
   const NodeStorage& storage_;
   const std::function<void()> store_failed_;
   std::atomic<bool> failed_{false};
+  std::atomic<bool> sheds_clients_{false};
   std::atomic<bool> store_failure_seen_{false};
   mutable std::atomic<bool> has_caught_up_{false};  // since the node started, or was last seen to be cut off
   os::Mutex mutex_;

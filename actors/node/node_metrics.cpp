@@ -11,8 +11,8 @@ namespace stator::actors {
 namespace {
 
 void count_link(monitoring::Metrics& metrics, const ClusterView& view) {
-  metrics.clock_astray.Set(view.clock_astray ? 1 : 0);
-  const net::Mesh* link = view.link;
+  metrics.clock_astray.Set(view.clock.is_skewed() ? 1 : 0);
+  const net::Mesh* link = view.link();
   if (link == nullptr) return;
   const net::LinkStats& stats = link->stats();
   monitoring::LinkCounts counts;
@@ -28,13 +28,13 @@ void count_link(monitoring::Metrics& metrics, const ClusterView& view) {
   counts.garbage_closes = stats.garbage_closes;
   counts.accepts_refused = stats.accepts_refused;
   counts.expired_requests = stats.expired_requests;
-  counts.peers = view.connections.reached().size();
+  counts.peers = view.peers.snapshot()->connected().size();
   metrics.set_link(counts);
 }
 
 void count_relayed_peers(const ClusterView& view, monitoring::Scrape& out) {
   auto& relayed = out.gauges("stator_peer_relayed", "1 while this node reaches the peer through another node.", {"peer"});
-  const net::Mesh* link = view.link;
+  const net::Mesh* link = view.link();
   const ClusterView::StatePtr state = view.state();
   if (link == nullptr || !state) return;
   const auto relays = link->relays();
@@ -203,7 +203,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
     count_vector_recall(*storage.vectors, out);
     view.monitor.collect(view.self(), out);
     count_relayed_peers(view, out);
-    out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.formats_max);
+    out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.config.formats_max);
   });
   metrics.on_collect([board = std::move(board)](monitoring::Scrape& out) { monitoring::write_jobs(count_jobs(*board), out); });
 }

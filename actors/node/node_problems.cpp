@@ -48,7 +48,7 @@ void add_local_problems(const ClusterView& view, const NodeStorage& storage, Pro
   if (const auto damage = storage.observer.damage())
     add_about_node(ProblemKind::kStorageDamaged, view.self(), " has damaged data: " + *damage, problems);
   if (storage.disk->low()) add_full_disk(view, storage, problems);
-  if (view.clock_astray)
+  if (view.clock.is_skewed())
     add_about_node(ProblemKind::kClockSkewed, view.self(), " leads nothing: its clock is more than a second off", problems);
 }
 
@@ -132,21 +132,20 @@ void add_impairments(const ClusterView& view, const std::string& stuck_executors
 
 void add_member_problems(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
   const std::string self = node_subject(view.self().value);
-  if (!view.monitor.has_majority(view.self()))
+  if (!view.has_majority())
     problems.push_back(make_problem(ProblemKind::kMajorityLost, {}, self + " does not reach a majority of the cluster"));
   for (const auto& [id, node] : state.nodes) {
-    if (id != view.self() && !view.connections.is_up(id)) add_about_node(ProblemKind::kNodeDown, id, " is unreachable", problems);
+    if (!view.is_up(id)) add_about_node(ProblemKind::kNodeDown, id, " is unreachable", problems);
   }
   for (const auto& [id, progress] : rebuilding_nodes(view)) {
     const std::string count = std::to_string(progress.rebuilt) + " of " + std::to_string(progress.replicas);
-    if (id == view.self() || view.connections.is_up(id))
-      add_about_node(ProblemKind::kRebuilding, id, ": rebuilding, " + count, problems);
+    if (view.is_up(id)) add_about_node(ProblemKind::kRebuilding, id, ": rebuilding, " + count, problems);
   }
 }
 
 // Both ends use the same words, so that their reports count as one problem.
 void add_broken_links(const ClusterView& view, Problems& problems) {
-  const net::Mesh* link = view.link;
+  const net::Mesh* link = view.link();
   if (link == nullptr) return;
   for (const auto& [peer, relay] : link->relays()) {
     const std::string subject = "link between " + node_subject(std::min(peer, view.self()).value) + " and " +
@@ -207,13 +206,13 @@ void add_process_problems(const ClusterView& view, const cluster::ClusterState& 
   std::set<std::string> builds;
   for (const auto& [id, node] : state.nodes) {
     if (node.phase == cluster::NodePhase::kMember && !node.version.empty()) builds.insert(node.version);
-    if (const cluster::CrashHistory history = view.facts.of(id).history; history.keeps_crashing(steady_millis())) {
+    if (const cluster::CrashHistory history = view.peers.of(id)->history; history.keeps_crashing(steady_millis())) {
       const std::string count = std::to_string(history.crashes());
       add_about_node(ProblemKind::kNodeCrashing, id,
                      " has crashed " + count + " times in a row, so it has to wait for its leaderships", problems);
     }
     std::set<std::string> claimants;
-    for (const cluster::JoinRequest& claim : view.claims.on(id)) {
+    for (const cluster::JoinRequest& claim : view.metadata.claims.on(id)) {
       if (claim.self.incarnation != node.incarnation) claimants.insert("the process at " + claim.self.link_address);
     }
     if (!claimants.empty())

@@ -36,8 +36,8 @@ std::optional<uint64_t> leader_in_status(const ClusterView& view, model::Partiti
 
 net::ClusterDocument::Vitals vitals_of(const ClusterView& view, model::NodeId node, const std::string& build) {
   net::ClusterDocument::Vitals vitals{.build = build};
-  if (node != view.self() && !view.connections.is_up(node)) return vitals;
-  if (const auto load = view.loads.find(node); load && load->cores > 0) vitals.load = load->utilization();
+  if (!view.is_up(node)) return vitals;
+  if (const auto load = view.load_of(node); load && load->cores > 0) vitals.load = load->utilization();
   if (const auto disk = view.disk_of(node); disk && disk->size_bytes != 0) {
     vitals.disk_size_bytes = disk->size_bytes;
     vitals.disk_free_bytes = disk->free_bytes;
@@ -51,7 +51,7 @@ net::ClusterDocument::Member member_status(const ClusterView& view, const cluste
                                       .endpoint = node.client_address,
                                       .admin = node.admin_address,
                                       .link = node.link_address,
-                                      .connected = node.id == view.self() || view.connections.is_up(node.id),
+                                      .connected = view.is_up(node.id),
                                       .incarnation = cluster::to_hex(node.incarnation)};
   const cluster::Verdict verdict = view.verdict_of(node.id);
   for (const cluster::ImpairmentRule& rule : cluster::kImpairmentRules) {
@@ -117,13 +117,13 @@ net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const R
   document.metadata_term = view.metadata.term;
   document.active_version = state ? state->active_version : cluster::kLogFormatVersionMin;
   document.ready = ready;
-  document.vitals = vitals_of(view, view.self(), view.build);
+  document.vitals = vitals_of(view, view.self(), view.config.build);
   add_cluster_health(view, document);
   if (state && state->bootstrapped()) {
     add_members(view, *state, document);
     document.moves_paused = cluster::moves_paused(*state);
     document.copied_bytes = copied_bytes(view, *state);
-    if (view.metadata.serving) document.planner = *view.planner_status.get();
+    if (view.metadata.serving) document.planner = *view.metadata.planner_status.get();
     if (!view.alone() && document.has_majority) document.tolerance = tolerance_status(view, *state);
   } else if (!view.alone()) {
     document.members.push_back(member_status(view, view.self_member()));

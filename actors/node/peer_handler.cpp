@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/node/request_forwarder.h"
+#include "actors/runtime/clock.h"
 #include "cluster/wire/administer_messages.h"
 #include "monitoring/audit_log.h"
 
@@ -64,10 +65,10 @@ net::Reply with_audit(monitoring::AuditLog& audit, std::string_view body, net::R
 
 // Why a node of this cluster is not welcome, by group 0's state.
 std::optional<std::string> refusal_of_peer(const net::LinkIdentity& peer, const cluster::ClusterState& state,
-                                           const PeerConnections& connections) {
+                                           const PeerTable& peers) {
   const cluster::NodeRecord* record = state.find(peer.id);
   // A newcomer may be the very node that has the rest of group 0's log.
-  if (!record && !(is_newcomer(&state, peer.id) && connections.has_room_for(peer.id, state)))
+  if (!record && !(is_newcomer(&state, peer.id) && peers.has_room_for(peer.id, state)))
     return "the cluster knows no node " + std::to_string(peer.id.value);
   if (record && std::ranges::count(record->retired, peer.incarnation) != 0)
     return "its data folder was replaced by a newer one; use that, and keep this one until the cluster is healthy";
@@ -85,28 +86,27 @@ std::optional<std::string> PeerHandler::refuse(const net::LinkIdentity& peer) {
   if (!peer.id || peer.cluster_id == cluster::ClusterId{}) return std::nullopt;  // a tool, or a node that wants to join
   if (peer.id == view_.self()) return "that node id is this node's own";
   // A copy of a running node's data folder would vote a second time.
-  const auto connections = view_.connections.snapshot();
-  const PeerConnections::Peer* running = connections->up.get(peer.id);
-  if (running != nullptr && running->identity.incarnation == peer.incarnation &&
-      running->identity.link_address != peer.link_address)
+  const auto known = view_.peers.of(peer.id);
+  if (const auto& running = known->connection;
+      running && known->runs_with(peer.incarnation) && running->identity.link_address != peer.link_address)
     return "that node is running at " + running->identity.link_address + " with the same data folder, or a copy of it";
   const ClusterView::StatePtr state = view_.state();
   const bool has_state = state && state->bootstrapped();
-  if (auto why = has_state ? refusal_of_peer(peer, *state, view_.connections) : std::nullopt) return why;
+  if (auto why = has_state ? refusal_of_peer(peer, *state, view_.peers) : std::nullopt) return why;
   view_.clock.record(peer.id, peer.wall_clock_micros);
   const auto is_peer = [&peer](const auto& member) { return member.id == peer.id && member.incarnation == peer.incarnation; };
   if (has_state || std::ranges::any_of(view_.members.all(nullptr), is_peer)) {
-    view_.connections.record_address(peer);
+    view_.peers.record_address(peer);
     parts_.metadata.state_changed();
   }
   return std::nullopt;
 }
 
 void PeerHandler::peer_up(const net::LinkIdentity& peer) {
-  if (view_.link == nullptr) return;
+  if (view_.link() == nullptr) return;
   // A process that waits to be admitted is not the node whose address it has. It connects again when it joins.
   if (peer.cluster_id == cluster::ClusterId{}) return;
-  view_.connections.up(peer);
+  view_.peers.record_connection(peer, steady_millis());
   parts_.metadata.state_changed();
   spdlog::info("peer up node={} link={}", peer.id.value, peer.link_address);
   parts_.reports.send_all(peer.id);
@@ -115,14 +115,13 @@ void PeerHandler::peer_up(const net::LinkIdentity& peer) {
 void PeerHandler::peer_clock(model::NodeId peer, uint64_t wall_clock_micros) { view_.clock.record(peer, wall_clock_micros); }
 
 void PeerHandler::cluster_replaced(const std::string& address) {
-  if (view_.options->replaced) view_.options->replaced(address);
+  if (view_.config.cluster->replaced) view_.config.cluster->replaced(address);
 }
 
+// The table and the routes learn of the loss before the replicas do, and none of them waits for the metadata actor.
 void PeerHandler::peer_lost(model::NodeId peer) {
-  view_.connections.lost(peer);
-  parts_.metadata.state_changed();
+  view_.peers.record_loss(peer);
   view_.leaders.lost(peer);
-  view_.loads.forget(peer);
   spdlog::warn("peer lost node={}", peer.value);
   const ClusterView::StatePtr state = view_.state();
   if (!state) return;
@@ -143,7 +142,7 @@ void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::Lin
     return;
   }
   if (kind == static_cast<uint16_t>(cluster::FrameKind::kHealth)) {
-    if (const auto report = cluster::decode_health_report(*body); report.ok()) parts_.health.receive(from.id, *report);
+    if (const auto report = cluster::decode_health_report(*body); report.ok()) view_.peers.record_health(from.id, *report);
     return;
   }
   if (kind == static_cast<uint16_t>(cluster::FrameKind::kLateRequests)) {
@@ -151,7 +150,7 @@ void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::Lin
     return;
   }
   if (kind == static_cast<uint16_t>(cluster::FrameKind::kJobLeases)) {
-    if (auto jobs = cluster::decode_job_leases(*body); jobs.ok()) view_.job_leases.receive(from.id, std::move(*jobs));
+    if (const auto jobs = cluster::decode_job_leases(*body); jobs.ok()) view_.peers.record_leases(from.id, *jobs);
     return;
   }
   spdlog::debug("a message of an unknown kind is dropped kind={} node={}", kind, from.id.value);
@@ -159,7 +158,7 @@ void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::Lin
 
 void PeerHandler::request(const net::LinkIdentity& from, uint16_t kind, net::LinkBody body,
                           std::chrono::steady_clock::time_point deadline, net::Reply reply) {
-  if (view_.link == nullptr) return;  // the sender tries again
+  if (view_.link() == nullptr) return;  // the sender tries again
   const bool member = from.id && from.cluster_id != cluster::ClusterId{};
   const NodeStorage& storage = parts_.storage;
   switch (kind) {
@@ -199,7 +198,7 @@ void PeerHandler::answer_identify(net::Reply reply) const {
   identified.self = view_.self_member();
   identified.cluster_id = view_.identity().cluster_id;
   if (identified.initialised()) identified.members = view_.members.all(view_.state().get());
-  if (view_.options->profile) identified.profile = view_.options->profile();
+  if (view_.config.cluster->profile) identified.profile = view_.config.cluster->profile();
   identified.awaits_leader = !parts_.bootstrap.registered() || !view_.metadata.confirmed || !view_.metadata_leader();
   reply(cluster::encode(identified));
 }

@@ -4,16 +4,21 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "actors/metadata/membership.h"
 #include "actors/node/copy_admission.h"
 #include "actors/partition/partition_actor.h"
 #include "actors/replica/replica_room.h"
+#include "actors/runtime/clock.h"
 #include "actors/runtime/row_sender.h"
+#include "actors/upkeep/partition_upkeep.h"
 #include "api/internal/index_built.h"
 #include "api/internal/requirements.h"
 #include "cluster/items/item_machine.h"
+#include "cluster/metadata/planner/needed_splits.h"
+#include "cluster/metadata/planner/plan_rules.h"
 #include "cluster/metadata/split_plan.h"
 #include "cluster/metadata/state_view.h"
 
@@ -22,6 +27,8 @@ namespace {
 
 constexpr size_t kQueuedOpensMax = 100;  // replicas of one state that wait for a reader to open them
 constexpr auto kUpkeepCallTimeout = std::chrono::seconds(2);
+constexpr std::chrono::seconds kConfirmationTimeout{5};
+constexpr char kStateNotConfirmed[] = "The metadata's leader did not confirm this node's state in time";
 
 model::PartitionTotals partition_totals(const ClusterView& view, model::PartitionId id) {
   if (const auto port = view.replicas.find(id).port) return port->totals();
@@ -34,6 +41,20 @@ model::PartitionTotals partition_totals(const ClusterView& view, model::Partitio
 bool would_store_in_clear(const NodeOptions& options, const cluster::ClusterState& state) {
   if (options.encrypted || options.in_memory || !options.cluster) return false;
   return api::find_requirements(cluster::StateView(state)).required.is_strongest(model::Protection::kEncryptData);
+}
+
+// check_local_splits() repeats what fails.
+void submit_split_step(const MetadataGroup& metadata, cluster::MetadataCommand command) {
+  metadata.submit(std::move(command), [](const api::Result<api::Answer>& result) {
+    if (!result.ok()) spdlog::debug("a split continues later: {}", result.error().message);
+  });
+}
+
+// A table has one split at a time, so that each is counted before the next. Global tables keep the partitions that they have.
+bool may_split_locally(const cluster::ClusterState& state, model::TableId id) {
+  const model::Table* table = state.find(id);
+  return table != nullptr && !table->replication &&
+         std::ranges::none_of(state.partitions_of(id), [](const auto* partition) { return partition->split.has_value(); });
 }
 
 }  // namespace
@@ -61,9 +82,9 @@ std::vector<Job> ReplicaManager::jobs() {
 }
 
 void ReplicaManager::tick_raft() {
-  if (!view_.metadata.started || view_.stopping) return;
+  if (!view_.metadata.started || view_.is_stopping()) return;
   WakeBatch together;
-  awake_.tick(view_.options->tick);
+  awake_.tick(view_.config.cluster->tick);
   if (const MetadataGroup& group = view_.metadata; group.awake) {
     const bool led = group.leader != 0;
     const bool steady = group.serving ? group.complete.load() : led && metadata_contact_ms_ > awake_.recent_millis();
@@ -109,10 +130,10 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   group.machine = static_cast<cluster::MetadataMachine*>(&opened->replica->machine());
   ClusterView::StatePtr state = group.machine->state();
   group.applied = opened->state.applied.index;
-  if (state->bootstrapped() && state->active_version > view_.formats_max) {
+  if (state->bootstrapped() && state->active_version > view_.config.formats_max) {
     const cluster::NodeRecord* record = state->find(view_.self());
     return model::Failure("the cluster writes format " + std::to_string(state->active_version) +
-                          ", and this version reads up to " + std::to_string(view_.formats_max) +
+                          ", and this version reads up to " + std::to_string(view_.config.formats_max) +
                           ": start the node with a version that reads it" + (record ? ", such as " + record->version : ""));
   }
   // Before the first replica runs. Even that of a single process may vote, for another region.
@@ -131,7 +152,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
 
 void ReplicaManager::reconcile(ClusterView::StatePtr state) {
   const os::MutexLock lock(reconcile_mutex_);
-  if (view_.stopping) return;
+  if (view_.is_stopping()) return;
   const bool alone = view_.alone();
   const bool is_new = state != nullptr;
   if (is_new && options_.state_changed && (alone || view_.metadata.confirmed)) options_.state_changed(state);
@@ -168,7 +189,7 @@ void ReplicaManager::reconcile(ClusterView::StatePtr state) {
 // its slot already.
 void ReplicaManager::publish_routes() {
   const ClusterView::StatePtr state = view_.state();
-  if (!state || view_.stopping) return;
+  if (!state || view_.is_stopping()) return;
   if (!view_.alone()) {
     auto places = std::make_shared<ReplicaPlaces>();
     if (const auto file = view_.members.file()) {
@@ -216,7 +237,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
     return view_.replicas.give_up(id);
   }
   const std::shared_ptr<ReplicaMailbox> mailbox = view_.replicas.find(id).mailbox;
-  if (view_.stopping || !mailbox) return;
+  if (view_.is_stopping() || !mailbox) return;
   auto port = std::make_shared<PartitionPort>(opened->state, *parts_.storage.readers, mailbox);
   port->items = opened->state.applied.items;
   port->bytes = opened->state.applied.bytes;
@@ -243,7 +264,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   auto driver = std::make_unique<ReplicaDriver>(services, std::move(opened->state), mailbox, std::move(opened->replica),
                                                 partition_events(port));
   mailbox->push(Configure{table});
-  const bool reluctant = view_.verdicts.reluctant;
+  const bool reluctant = view_.is_reluctant();
   if (view_.alone() || (never_led && partition.first_leader == place.id && !reluctant)) mailbox->push(Campaign{});
   if (reluctant) mailbox->push(BeReluctant{true});
   LeaderDuties duties{[&led = view_.led, port] { led.add(port); }, [&led = view_.led, id] { led.remove(id); }};
@@ -284,7 +305,7 @@ void ReplicaManager::delete_orphaned_halves(model::PartitionId parent) {
     auto states = parts_.storage.store->items().partition_states();
     if (!states.ok()) return;
     for (const storage::PartitionState& state : *states) {
-      if (state.lineage.parent != parent || view_.stopping || !view_.replicas.has_left({state.partition, state.replica}))
+      if (state.lineage.parent != parent || view_.is_stopping() || !view_.replicas.has_left({state.partition, state.replica}))
         continue;
       delete_replica({state.partition, state.replica}, state);
     }
@@ -338,7 +359,7 @@ ReplicaServices ReplicaManager::replica_services() const {
           view_.alone() ? nullptr : &parts_.transport,
           node.snapshots.get(),
           options_.collection_bytes_max,
-          view_.formats_max,
+          view_.config.formats_max,
           options_.log_cut_entries_min,
           node.memory};
 }
@@ -348,7 +369,7 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   monitoring::Metrics& metrics = parts_.metrics;
   const auto deadline = [] { return std::chrono::steady_clock::now() + kUpkeepCallTimeout; };
   UpkeepServices services{
-      parts_.storage.store->items(), *parts_.storage.readers, view_.standstill, {}, {}, parts_.storage.background.get(), {}, {}};
+      parts_.storage.store->items(), *parts_.storage.readers, parts_.standstill, {}, {}, parts_.storage.background.get(), {}, {}};
   services.lanes = &parts_.lanes;
   services.index_memory = parts_.storage.memory->indexes;
   services.lane_memory = parts_.storage.memory->regions;
@@ -379,6 +400,269 @@ UpkeepServices ReplicaManager::upkeep_services() const {
     context.execute(std::move(request), {}, deadline(), std::move(done));
   };
   return services;
+}
+
+// --- What replicas tell their node, on the thread that runs them
+
+void announce_synced_items(const ClusterView& view, NodeHealth& health,
+                           const storage::Result<std::vector<storage::SyncedIndex>>& synced) {
+  if (!synced.ok()) {
+    // Replicas would learn of it with their next batch, but there may be none.
+    spdlog::critical("{}", synced.error().text());
+    return health.fail(synced.error().text());
+  }
+  WakeBatch together;  // so that the cuts of their logs share a sync
+  for (const storage::SyncedIndex& index : *synced) {
+    if (index.replica.partition == model::PartitionId{}) {
+      if (view.metadata.started) view.metadata.mailbox->push(ItemsSynced{index.index});
+    } else if (const auto mailbox = view.replicas.find(index.replica)) {  // not an earlier replica's index: its log was another
+      mailbox->push(ItemsSynced{index.index});
+    }
+  }
+}
+
+void ReplicaManager::notify_job_actors() const {
+  for (JobActor* actor : parts_.job_actors) actor->state_changed();
+}
+
+ReplicaEvents ReplicaManager::metadata_events() {
+  MetadataGroup& group = view_.metadata;
+  ReplicaEvents events;
+  events.serving_changed = [this, &group](const cluster::Replica& replica) {
+    group.serving = replica.serving();
+    configure_metadata(replica);
+    replica.serving() ? reconcile(group.machine->state()) : notify_job_actors();
+    if (view_.alone()) return;
+    parts_.reports.announce({model::PartitionId{}, replica.node().term(), replica.serving(), {}, {}, false});
+    if (replica.serving() && !group.machine->state()->bootstrapped()) record_bootstrap();
+  };
+  events.state_changed = [this, &group](cluster::Replica& replica) {
+    configure_metadata(replica);
+    // A cluster of one is still replaying its log until it serves, and the states on the way may be obsolete.
+    if (!view_.alone() || replica.serving()) reconcile(group.machine->state());
+  };
+  events.applied = [this, &group](const cluster::Replica& replica) {
+    group.applied = replica.applied_index();
+    view_.barrier.applied(replica.applied_index());
+  };
+  events.role_changed = [this, &group](const raft::SoftState& soft) {
+    const bool elected = soft.role == raft::Role::kLeader && soft.term != group.term;
+    if (elected) parts_.metrics.elections_total.Increment();
+    if (elected && soft.term > 1 && !view_.alone()) view_.monitor.count_leader_change();
+    group.term = soft.term;
+  };
+  events.turned = [this, &group](const cluster::Replica& replica, const ReplicaContact& contact) {
+    if (contact.heard) metadata_contact_ms_ = steady_millis();
+    group.awake = !replica.resting();
+    if (group.awake) view_.ticks.raise();
+    group.leader = replica.leader().value;
+    group.committed = std::max<raft::Index>(contact.committed, replica.node().commit_index());
+    view_.leaders.set_metadata_members(replica.applied_state().membership);
+    if (const std::optional<ReplicationLag> lag = replication_lag(replica, contact)) group.complete = lag->complete;
+  };
+  events.failed = [this](const std::string& why) { parts_.health.fail("the metadata group failed: " + why); };
+  return events;
+}
+
+// A leader that serves has applied all that was committed before its term, so its own state says who belongs to group 0.
+void ReplicaManager::configure_metadata(const cluster::Replica& replica) const {
+  const ClusterView::StatePtr state = view_.metadata.machine->state();
+  if (!state->bootstrapped()) return;
+  Reconfigure group{{}, 0, state->active_version};
+  if (replica.serving()) {
+    group.members = state->wished_metadata_members();
+    group.term = replica.node().term();
+  }
+  view_.metadata.mailbox->push(std::move(group));
+}
+
+// Group 0's first leader writes the cluster's members into its log.
+void ReplicaManager::record_bootstrap() const {
+  const std::optional<storage::ClusterFile> file = view_.members.file();
+  if (!file) return;
+  cluster::Bootstrap bootstrap;
+  bootstrap.cluster_id = file->cluster_id;
+  const auto peers = view_.peers.snapshot();
+  for (const model::NodeIdentity& member : file->members) {
+    cluster::NodeRecord node = initial_node_record(member);
+    const auto& connection = peers->of(node.id).connection;
+    node.formats_max = connection ? connection->identity.formats_max : view_.config.formats_max;
+    bootstrap.nodes.push_back(std::move(node));
+  }
+  view_.metadata.submit(std::move(bootstrap), [](const api::Result<api::Answer>& result) {
+    if (!result.ok()) spdlog::warn("the cluster is not recorded yet: {}", result.error().message);
+  });
+}
+
+ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPort>& port) {
+  ReplicaEvents events;
+  events.serving_changed = [this, port](const cluster::Replica& replica) {
+    const auto& table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
+    if (table && table->deleted != model::Stamp{}) port->held->deleted = true;
+    port->held->strong.store(table && table->strong(), std::memory_order_release);
+    port->serves_alone.store(replica.serves_alone(), std::memory_order_release);
+    port->serving.store(replica.serving(), std::memory_order_release);
+    view_.alone() ? parts_.health.check_serving() : announce(*port, replica);
+    if (view_.alone()) parts_.router.leaders_changed({port->partition()});  // calls may wait for a new half
+  };
+  events.elected = [this, port](cluster::Replica& replica) {
+    return std::make_unique<PartitionUpkeep>(upkeep_services_, port->partition(), replica, *port->upkeep);
+  };
+  events.applied = [this, port](const cluster::Replica& replica) {
+    const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
+    if (machine.table() && machine.table()->deleted != model::Stamp{}) port->held->deleted = true;
+    port->held->strong.store(machine.table() && machine.table()->strong(), std::memory_order_release);
+    const uint64_t changes = machine.changes_shown();
+    const uint64_t before = port->changes.exchange(changes, std::memory_order_relaxed);
+    if (changes != before && replica.serving())
+      parts_.metrics.stream_records_written_total.Increment(static_cast<double>(changes - before));
+    port->items.store(replica.applied_state().items, std::memory_order_relaxed);
+    port->bytes.store(replica.applied_state().bytes, std::memory_order_relaxed);
+    port->set_local_counts(replica.applied_state().local_indexes);
+    port->applied.store(replica.applied_index(), std::memory_order_release);
+  };
+  events.role_changed = [this, port](const raft::SoftState& soft) {
+    port->term = soft.term;
+    const raft::Term leads_in = soft.role == raft::Role::kLeader ? soft.term : 0;
+    const raft::Term led_in = port->lead_term.exchange(leads_in);
+    const bool elected = leads_in != 0 && led_in == 0;
+    if (elected) parts_.metrics.elections_total.Increment();
+    if (elected && port->leader_heard_ms != 0) view_.monitor.count_leader_change();
+  };
+  if (!view_.alone()) {
+    events.turned = [this, port](const cluster::Replica& replica, const ReplicaContact& contact) {
+      partition_turned(port, replica, contact);
+    };
+  }
+  events.split = [this, port](const cluster::Replica& replica, const model::KeyRange& range, uint32_t epoch) {
+    port->held->set(range, epoch);
+    port->split_wish.forget();
+    if (replica.leads()) view_.monitor.count_split();
+    spdlog::info("partition {} has split: range epoch {}", port->partition().value, epoch);
+    if (view_.alone()) {
+      record_local_split(*port);
+    } else if (replica.serving()) {
+      announce(*port, replica);
+    }
+    reconcile(nullptr);  // the new half may be waiting
+    delete_orphaned_halves(port->partition());
+  };
+  events.installed = [this, port](const storage::PartitionState& state) {
+    port->set_space(state.space);
+    if (port->held->epoch() == state.applied.range_epoch) return;
+    port->held->set(state.applied.range, state.applied.range_epoch);
+    reconcile(nullptr);  // what was split off meanwhile may open
+  };
+  events.closed = [this, port](const storage::PartitionState& state) {
+    port->term = 0;
+    port->awake = false;
+    if (port->dropped) partition_closed(state);
+  };
+  events.failed = [this, id = port->partition()](const std::string& why) {
+    parts_.health.fail("partition " + std::to_string(id.value) + " failed: " + why);
+  };
+  return events;
+}
+
+void ReplicaManager::partition_turned(const std::shared_ptr<PartitionPort>& port, const cluster::Replica& replica,
+                                      const ReplicaContact& contact) {
+  if (contact.heard) port->leader_heard_ms.store(steady_millis(), std::memory_order_relaxed);
+  port->committed.store(std::max<raft::Index>(contact.committed, replica.node().commit_index()), std::memory_order_release);
+  port->voter.store(raft::is_voter(replica.node().membership(), port->replica()), std::memory_order_release);
+  port->leader.store(replica.leader().value, std::memory_order_relaxed);
+  port->awake = !replica.resting();
+  if (port->awake) {
+    awake_.add(port);
+    view_.ticks.raise();
+  }
+  // Others may join while it serves, and from the first of them on reads need a confirmation.
+  port->serves_alone.store(replica.serves_alone(), std::memory_order_release);
+  std::optional<ReplicationLag> lag = replication_lag(replica, contact);
+  if (!lag) return;
+  port->lag.store(lag->entries, std::memory_order_relaxed);
+  const bool other_members = port->set_group({replica.applied_state().membership, std::move(lag->members)});
+  port->complete.store(lag->complete, std::memory_order_release);
+  const cluster::SnapshotTransfers& snapshots = replica.snapshots();
+  if (lag->complete) port->copied_bytes_when_complete = snapshots.copied_bytes();
+  port->copied_bytes.store(snapshots.copied_bytes() - port->copied_bytes_when_complete, std::memory_order_relaxed);
+  port->sends_snapshot.store(snapshots.is_sending(), std::memory_order_relaxed);
+  // A move has advanced, and group 0's leader is waiting for the report.
+  if (other_members && replica.serving()) announce(*port, replica);
+}
+
+void ReplicaManager::announce(const PartitionPort& port, const cluster::Replica& replica) const {
+  parts_.reports.announce(port.leadership(replica.node().term(), replica.serving(), replica.applied_state().membership));
+}
+
+// --- Steps that wait until group 0's leader has confirmed the state
+//
+// After a power cut, group 0's state on disk can be more than a minute old (storage/items/applier.h).
+
+// Once after the start. Leftovers of dropped tables are deleted, and users become known: one who was disabled while this node was
+// down is never let in.
+void ReplicaManager::confirm_state(const JobStep& step) {
+  if (!view_.metadata_leader()) return;
+  view_.barrier.wait(MetadataBarrier::Clock::now() + kConfirmationTimeout, 0, [this, step](Freshness freshness) {
+    if (freshness != Freshness::kFresh) return step.fail(kStateNotConfirmed);
+    step.finish_job();
+    delete_leftovers(*view_.state());
+    const os::MutexLock lock(reconcile_mutex_);
+    view_.metadata.confirmed = true;
+    if (options_.state_changed) options_.state_changed(view_.state());
+  });
+}
+
+// An earlier leader of a partition may have followed a newer state than this node's. So a leader learns who should belong to its
+// group only from a state that was confirmed after it began to lead.
+void ReplicaManager::confirm_leaderships(const JobStep& step) {
+  if (!view_.metadata_leader()) return;
+  std::vector<HeldReplicas::Leadership> led = view_.replicas.unconfirmed();
+  if (led.empty()) return;
+  const auto deadline = MetadataBarrier::Clock::now() + kConfirmationTimeout;
+  view_.barrier.wait(deadline, 0, [this, step, led = std::move(led)](Freshness freshness) {
+    if (freshness != Freshness::kFresh) return step.fail(kStateNotConfirmed);
+    view_.replicas.confirm(led);
+    reconcile(nullptr);
+  });
+}
+
+// --- Splits in a cluster of one (docs/internals/splits.md)
+//
+// There are no reports and no rebalancing there, so one job takes each step.
+
+void ReplicaManager::check_local_splits() {
+  // With the lock, the routes are as new as the state: the router knows of a split before the partition refuses anything for it.
+  const os::MutexLock lock(reconcile_mutex_);
+  const ClusterView::StatePtr state = view_.state();
+  if (!state || view_.is_stopping()) return;
+  cluster::Sight sight;
+  sight.loads = view_.loads();
+  sight.split_policy = view_.config.split_policy;
+  std::vector<cluster::SplitPartition> needed = cluster::needed_splits(*state, {*state, sight.loads}, sight);
+  if (!parts_.router.expects_splits()) {
+    // Splitting begins with the next step, when the calls that the router has not kept are over.
+    if (!needed.empty()) parts_.router.expect_splits();
+    return;
+  }
+  std::set<model::TableId> tables;
+  for (cluster::SplitPartition& split : needed) {
+    const model::TableId table = state->partitions.at(split.partition).table;
+    if (tables.size() < cluster::kSplitsMax && may_split_locally(*state, table) && tables.insert(table).second)
+      submit_split_step(view_.metadata, std::move(split));
+  }
+  for (const auto& port : view_.led.serving()) {
+    const cluster::Partition* partition = state->partitions.get(port->partition());
+    if (partition == nullptr) continue;
+    if (partition->split && port->held->epoch() > partition->range_epoch) {
+      record_local_split(*port);
+    } else if (partition->split) {
+      port->upkeep->set_desired_split(port->lead_term, cluster::split_of(*partition), partition->range_epoch);
+    }
+  }
+}
+
+void ReplicaManager::record_local_split(const PartitionPort& port) const {
+  submit_split_step(view_.metadata, cluster::FinishSplit{port.partition(), port.held->epoch()});
 }
 
 }  // namespace stator::actors

@@ -1,9 +1,5 @@
 // ReplicaManager: makes this node's replicas follow group 0's state. It starts group 0's own replica, opens and closes those of
 // partitions, and publishes the routes. HeldReplicas works out what has to change; this carries it out. Thread-safe.
-//
-//   replica_manager.cpp    reconciling: open, close, delete, publish
-//   replica_events.cpp     what the replicas tell the node
-//   replica_freshness.cpp  what has to wait until group 0's leader has confirmed the state
 #pragma once
 
 #include <atomic>
@@ -20,6 +16,7 @@
 #include "actors/replica/turn_queue.h"
 #include "actors/runtime/node_context.h"
 #include "actors/upkeep/led_partition.h"
+#include "actors/upkeep/standstill_watch.h"
 #include "os/mutex.h"
 
 namespace stator::actors {
@@ -40,6 +37,7 @@ class ReplicaManager {
     monitoring::Metrics& metrics;
     std::vector<JobActor*> job_actors;  // they get StateChanged
     LaneServices& lanes;
+    const StandstillWatch& standstill;
   };
   ReplicaManager(const NodeOptions& options, Parts parts);
 
@@ -75,7 +73,6 @@ class ReplicaManager {
   void announce(const PartitionPort& port, const cluster::Replica& replica) const;
   void notify_job_actors() const;
 
-  // local_splits.cpp
   void check_local_splits();
   void record_local_split(const PartitionPort& port) const;
 

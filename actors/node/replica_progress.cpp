@@ -38,12 +38,12 @@ bool has_joined_metadata(const cluster::ClusterState& state, const raft::Members
 
 // They have a data folder that `state` does not know yet, so none of the replicas that it lists for them exists.
 std::set<model::NodeId> nodes_with_new_folders(const ClusterView& view, const cluster::ClusterState& state) {
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
+  const auto peers = view.peers.snapshot();
   std::set<model::NodeId> nodes;
   for (const auto& [id, node] : state.nodes) {
-    const auto peer = peers.find(id);
-    if (id == view.self() && node.incarnation != view.incarnation) nodes.insert(id);
-    if (peer != peers.end() && peer->second.incarnation != node.incarnation) nodes.insert(id);
+    const PeerState& peer = peers->of(id);
+    if (id == view.self() && node.incarnation != view.incarnation()) nodes.insert(id);
+    if (peer.connection && !peer.runs_with(node.incarnation)) nodes.insert(id);
   }
   return nodes;
 }
@@ -90,7 +90,7 @@ bool replicas_caught_up(const ClusterView& view, LagEvidence evidence) {
   if (!state) return false;
   if (view.alone()) return true;
   const cluster::NodeRecord* self = state->find(view.self());
-  if (self == nullptr || self->incarnation != view.incarnation || !view.metadata_leader()) return false;
+  if (self == nullptr || self->incarnation != view.incarnation() || !view.metadata_leader()) return false;
   if (!has_joined_metadata(*state, view.leaders.metadata_members(), *self)) return false;
   for (const auto& [id, partition] : state->partitions) {
     const cluster::ReplicaPlace* place = place_on(view.self(), partition);

@@ -33,7 +33,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
     call.trace->enter(model::RequestPhase::kForwarding, now);
   }
   const bool planned = call.request->planned_from != nullptr;
-  if (planned && (view_.connections.features(to) & cluster::kReadsStatements) == 0)
+  if (planned && (view_.peers.of(to)->features() & cluster::kReadsStatements) == 0)
     return done(cluster::ForwardAnswer{
         api::service_unavailable("The node that leads the item's partition knows no PartiQL yet: it has to be upgraded", 1000),
         0});
@@ -47,11 +47,11 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   if (call.trace && call.properties().work != model::WorkClass::kItem) reads_.sending(to, call.trace, out);
   out.body = *call.body;
   cluster::PeerFormats peer{active_format()};
-  if (peer.log_format < cluster::kSchemaFormatVersion) peer.features = view_.connections.features(to);
+  if (peer.log_format < cluster::kSchemaFormatVersion) peer.features = view_.peers.of(to)->features();
   cluster::EncodedRequest encoded = cluster::encode_request(std::move(out), *call.request, peer);
   // A read of a stream may wait for records, which says nothing about the peer.
   auto* const durations = call.operation().of_streams() ? nullptr : &view_.monitor.request_durations(to);
-  view_.link.load()->call(
+  view_.link()->call(
       to, static_cast<uint16_t>(encoded.frame), std::move(encoded.body), left,
       [this, done = std::move(done), writes = call.writes(), durations, codec = encoded.response, trace = call.trace,
        required = is_result_required(call),
@@ -80,7 +80,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
 }
 
 bool RequestForwarder::serves_follower_reads(model::NodeId node) {
-  return active_format() >= kFollowerReadFormatVersion && view_.connected(node) && view_.verdicts.report_of(node).verdict.sound();
+  return active_format() >= kFollowerReadFormatVersion && view_.connected(node) && view_.peers.of(node)->health.verdict.sound();
 }
 
 void RequestForwarder::change_tables(const PartitionCall& call, net::Done done) {

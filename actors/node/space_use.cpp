@@ -59,7 +59,7 @@ bool is_kept_for_archive(const ClusterView& view, const cluster::ClusterState& s
   if (!table.archived) return false;
   if (!holds) holds = Holds::of(state, OpenRecords::of(state));
   const auto needed = holds->changes_after(table.id);
-  return needed && std::max(*needed, table.created).micros < wall_clock_micros() - view.stream_retention_micros;
+  return needed && std::max(*needed, table.created).micros < wall_clock_micros() - view.config.stream_retention_micros;
 }
 
 std::map<SpaceOwner, net::TableSpace> space_by_owner(const ClusterView& view, const cluster::ClusterState& state,

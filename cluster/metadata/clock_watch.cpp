@@ -2,45 +2,38 @@
 #include "cluster/metadata/clock_watch.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace stator::cluster {
 
-void ClockWatch::heard(model::NodeId peer, int64_t peer_wall, int64_t steady) {
+void PeerClock::heard(int64_t peer_wall, int64_t steady) {
   const int64_t distance = peer_wall - steady;
-  const auto [at, first] = peers_.try_emplace(peer, Peer{steady, distance, distance});
-  Peer& known = at->second;
-  if (!first) {
-    distances_.erase(std::ranges::lower_bound(distances_, known.distance()));
-    const int64_t age = steady - known.since;
-    if (age < kClockHeardMicros) {
-      known.newest = std::max(known.newest, distance);
-    } else {
-      // Also after a long silence: a process that was paused first reads the heartbeats that have waited for it.
-      known = Peer{steady, distance, known.newest};
-    }
+  if (since_ && steady - *since_ < kClockHeardMicros) {
+    newest_ = std::max(newest_, distance);
+    return;
   }
-  distances_.insert(std::ranges::upper_bound(distances_, known.distance()), known.distance());
+  // Also after a long silence: a process that was paused first reads the heartbeats that have waited for it.
+  previous_ = since_ ? newest_ : distance;
+  newest_ = distance;
+  since_ = steady;
 }
 
-void ClockWatch::forget(model::NodeId peer) {
-  const auto known = peers_.extract(peer);
-  if (!known.empty()) distances_.erase(std::ranges::lower_bound(distances_, known.mapped().distance()));
-}
+ClockWatch::ClockWatch(std::vector<int64_t> distances) : distances_(std::move(distances)) { std::ranges::sort(distances_); }
 
 ClockWatch::Span ClockWatch::middle() const {
   return {distances_[(distances_.size() - 1) / 2], distances_[distances_.size() / 2]};
 }
 
 bool ClockWatch::astray(int64_t own_wall, int64_t steady) const {
-  if (peers_.empty()) return false;
+  if (distances_.empty()) return false;
   const Span right = middle();
   const int64_t own = own_wall - steady;
   return own < right.low - kClockDistanceMaxMicros || own > right.high + kClockDistanceMaxMicros;
 }
 
 int64_t ClockWatch::right_time(int64_t own_wall, int64_t steady) const {
-  if (peers_.size() < 2 || !astray(own_wall, steady)) return own_wall;
+  if (distances_.size() < 2 || !astray(own_wall, steady)) return own_wall;
   const Span right = middle();
   return std::clamp(own_wall - steady, right.low, right.high) + steady;
 }

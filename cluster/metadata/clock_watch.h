@@ -7,10 +7,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
+#include <optional>
 #include <vector>
-
-#include "model/ids.h"
 
 namespace stator::cluster {
 
@@ -18,13 +16,26 @@ inline constexpr int64_t kClockDistanceMaxMicros = 1'000'000;
 // What a peer said longer ago than one to two of these counts only while it says nothing newer.
 inline constexpr int64_t kClockHeardMicros = 2'000'000;
 
+// What one peer has said about its clock.
+class PeerClock {
+ public:
+  // The peer says that its wall clock shows `peer_wall`; this process' steady clock shows `steady`, which never goes back.
+  // Microseconds.
+  void heard(int64_t peer_wall, int64_t steady);
+  // Nothing until the peer has been heard.
+  std::optional<int64_t> distance() const { return since_ ? std::optional(std::max(newest_, previous_)) : std::nullopt; }
+  bool operator==(const PeerClock&) const = default;
+
+ private:
+  std::optional<int64_t> since_;  // steady: `newest_` was begun
+  int64_t newest_ = 0;            // the largest distance since then
+  int64_t previous_ = 0;          // and in the time before
+};
+
 class ClockWatch {
  public:
-  // A peer says that its wall clock shows `peer_wall`; this process' steady clock shows `steady`, which never goes back.
-  // Microseconds.
-  void heard(model::NodeId peer, int64_t peer_wall, int64_t steady);
-  // It is no peer any more; one that is only away keeps its place.
-  void forget(model::NodeId peer);
+  // The distances of all peers. One that is only away keeps its place.
+  explicit ClockWatch(std::vector<int64_t> distances);
 
   // Whether the own clock is too far away now. Without peers there is nothing to compare; of an even number the two in the
   // middle span what is right.
@@ -34,20 +45,13 @@ class ClockWatch {
   int64_t right_time(int64_t own_wall, int64_t steady) const;
 
  private:
-  struct Peer {
-    int64_t since = 0;     // steady: `newest` was begun
-    int64_t newest = 0;    // the largest distance since then
-    int64_t previous = 0;  // and in the time before
-    int64_t distance() const { return std::max(newest, previous); }
-  };
   struct Span {
     int64_t low, high;
   };
   // The distances in the middle. Requires peers.
   Span middle() const;
 
-  std::map<model::NodeId, Peer> peers_;
-  std::vector<int64_t> distances_;  // of peers_, kept sorted: every heartbeat of every peer asks for the median
+  std::vector<int64_t> distances_;  // sorted
 };
 
 }  // namespace stator::cluster

@@ -3,8 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <string>
 
+#include "actors/metadata/peer_state.h"
 #include "cluster/wire/health_report.h"
 
 namespace stator::actors {
@@ -19,12 +21,17 @@ class JobLeasesTest : public ::testing::Test {
     std::string running = a_.should_run("restore/1", of_a) ? "a" : "";
     if (b_.should_run("restore/1", of_b)) running += "b";
     const auto from_a = a_.end_round(), from_b = b_.end_round();
-    if (connected_ && from_a) b_.receive(model::NodeId(1), *from_a);
-    if (connected_ && from_b) a_.receive(model::NodeId(2), *from_b);
+    if (connected_ && from_a) peers_of_b_.record_leases(model::NodeId(1), *from_a);
+    if (connected_ && from_b) peers_of_a_.record_leases(model::NodeId(2), *from_b);
     return running;
   }
 
-  JobLeases a_, b_;
+  static JobLeases::Peers leases_in(PeerTable& peers) {
+    return {std::bind_front(&PeerTable::is_leased, &peers), std::bind_front(&PeerTable::age_leases, &peers)};
+  }
+
+  PeerTable peers_of_a_, peers_of_b_;
+  JobLeases a_{leases_in(peers_of_a_)}, b_{leases_in(peers_of_b_)};
   bool connected_ = true;
 };
 

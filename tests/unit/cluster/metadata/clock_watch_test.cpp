@@ -3,6 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
+
+#include "model/ids.h"
+
 namespace stator::cluster {
 namespace {
 
@@ -10,10 +14,23 @@ constexpr int64_t kSecond = 1'000'000;
 constexpr int64_t kWall = 1'700'000'000 * kSecond;
 constexpr int64_t kSteady = 5'000 * kSecond;
 
-TEST(ClockWatch, WithoutPeersThereIsNothingToCompare) { EXPECT_FALSE(ClockWatch().astray(kWall, kSteady)); }
+struct Clocks {
+  void heard(model::NodeId peer, int64_t wall, int64_t steady) { peers[peer].heard(wall, steady); }
+  bool astray(int64_t wall, int64_t steady) const { return watch().astray(wall, steady); }
+  int64_t right_time(int64_t wall, int64_t steady) const { return watch().right_time(wall, steady); }
+  ClockWatch watch() const {
+    std::vector<int64_t> distances;
+    for (const auto& [id, clock] : peers) distances.push_back(clock.distance().value());
+    return ClockWatch(distances);
+  }
+
+  std::map<model::NodeId, PeerClock> peers;
+};
+
+TEST(ClockWatch, WithoutPeersThereIsNothingToCompare) { EXPECT_FALSE(Clocks().astray(kWall, kSteady)); }
 
 TEST(ClockWatch, ASecondFromTheOnlyPeerIsTheLimit) {
-  ClockWatch watch;
+  Clocks watch;
   watch.heard(model::NodeId(2), kWall + kSecond, kSteady);
   EXPECT_FALSE(watch.astray(kWall, kSteady));
   EXPECT_TRUE(watch.astray(kWall - 1, kSteady));
@@ -22,18 +39,18 @@ TEST(ClockWatch, ASecondFromTheOnlyPeerIsTheLimit) {
 }
 
 TEST(ClockWatch, OneWrongPeerOfTwoDoesNotAccuseTheOthers) {
-  ClockWatch watch;
+  Clocks watch;
   watch.heard(model::NodeId(2), kWall, kSteady);
   watch.heard(model::NodeId(3), kWall + 60 * kSecond, kSteady);
   EXPECT_FALSE(watch.astray(kWall, kSteady));
-  ClockWatch wrong;  // as node 3 sees it
+  Clocks wrong;  // as node 3 sees it
   wrong.heard(model::NodeId(1), kWall, kSteady);
   wrong.heard(model::NodeId(2), kWall, kSteady);
   EXPECT_TRUE(wrong.astray(kWall + 60 * kSecond, kSteady));
 }
 
 TEST(ClockWatch, TheMedianOfThreeDecides) {
-  ClockWatch watch;
+  Clocks watch;
   watch.heard(model::NodeId(2), kWall - 60 * kSecond, kSteady);
   watch.heard(model::NodeId(3), kWall, kSteady);
   watch.heard(model::NodeId(4), kWall + 60 * kSecond, kSteady);
@@ -42,14 +59,14 @@ TEST(ClockWatch, TheMedianOfThreeDecides) {
 }
 
 TEST(ClockWatch, AJumpOfTheOwnClockIsSeenLater) {
-  ClockWatch watch;
+  Clocks watch;
   watch.heard(model::NodeId(2), kWall, kSteady);
   EXPECT_FALSE(watch.astray(kWall + 3600 * kSecond, kSteady + 3600 * kSecond));
   EXPECT_TRUE(watch.astray(kWall + 3605 * kSecond, kSteady + 3600 * kSecond));
 }
 
 TEST(ClockWatch, ClocksThatAreSetTogetherAgreeAgain) {
-  ClockWatch watch;
+  Clocks watch;
   for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall, kSteady);
   for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall + 61 * kSecond, kSteady + kSecond);
   EXPECT_FALSE(watch.astray(kWall + 61 * kSecond, kSteady + kSecond)) << "forward: at once";
@@ -64,7 +81,7 @@ TEST(ClockWatch, ClocksThatAreSetTogetherAgreeAgain) {
 
 // What was held up on its way (this process stood still, say) tells an old time.
 TEST(ClockWatch, WhatComesLateDoesNotMakeAClockSlow) {
-  ClockWatch watch;
+  Clocks watch;
   watch.heard(model::NodeId(2), kWall, kSteady);
   watch.heard(model::NodeId(2), kWall + kSecond, kSteady + 9 * kSecond);  // 8 s on its way
   watch.heard(model::NodeId(2), kWall + 9 * kSecond, kSteady + 9 * kSecond);
@@ -72,7 +89,7 @@ TEST(ClockWatch, WhatComesLateDoesNotMakeAClockSlow) {
 }
 
 TEST(ClockWatch, AProcessThatWasPausedDoesNotBlameItsClock) {
-  ClockWatch watch;
+  Clocks watch;
   for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall, kSteady);
   for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall + kSecond, kSteady + 60 * kSecond);
   EXPECT_FALSE(watch.astray(kWall + 60 * kSecond, kSteady + 60 * kSecond));
@@ -80,7 +97,7 @@ TEST(ClockWatch, AProcessThatWasPausedDoesNotBlameItsClock) {
 }
 
 TEST(ClockWatch, TheRightTimeIsTheOwnClocksUnlessThatIsAstray) {
-  ClockWatch watch;
+  Clocks watch;
   EXPECT_EQ(watch.right_time(kWall, kSteady), kWall);
   watch.heard(model::NodeId(2), kWall - 100, kSteady);
   EXPECT_EQ(watch.right_time(kWall + 60 * kSecond, kSteady), kWall + 60 * kSecond) << "either may be wrong";
@@ -92,25 +109,16 @@ TEST(ClockWatch, TheRightTimeIsTheOwnClocksUnlessThatIsAstray) {
 }
 
 TEST(ClockWatch, TheMedianFollowsPeersThatChangeAndGo) {
-  ClockWatch watch;
+  Clocks watch;
   const auto median = [&] { return watch.right_time(kWall + 3600 * kSecond, kSteady) - kWall; };
   for (uint64_t peer = 1; peer <= 61; ++peer) watch.heard(model::NodeId(peer), kWall + static_cast<int64_t>(peer / 2), kSteady);
   EXPECT_EQ(median(), 15);
   for (uint64_t peer = 1; peer <= 10; ++peer) watch.heard(model::NodeId(peer), kWall + 100, kSteady);
   EXPECT_EQ(median(), 20);
-  for (uint64_t peer = 1; peer <= 20; ++peer) watch.forget(model::NodeId(peer));
-  watch.forget(model::NodeId(1));
+  for (uint64_t peer = 1; peer <= 20; ++peer) watch.peers.erase(model::NodeId(peer));
   EXPECT_EQ(median(), 20);
-  for (uint64_t peer = 21; peer <= 40; ++peer) watch.forget(model::NodeId(peer));
+  for (uint64_t peer = 21; peer <= 40; ++peer) watch.peers.erase(model::NodeId(peer));
   EXPECT_EQ(median(), 25);
-}
-
-TEST(ClockWatch, WhoIsForgottenCountsNoMore) {
-  ClockWatch watch;
-  watch.heard(model::NodeId(2), kWall + 60 * kSecond, kSteady);
-  EXPECT_TRUE(watch.astray(kWall, kSteady));
-  watch.forget(model::NodeId(2));
-  EXPECT_FALSE(watch.astray(kWall, kSteady));
 }
 
 }  // namespace
