@@ -15,7 +15,9 @@ constexpr uint64_t kFirstContactMicros = 10'000'000;
 
 void ClusterClock::record(model::NodeId peer, uint64_t wall_clock_micros) {
   if (!peer || wall_clock_micros == 0) return;
+  const cluster::PeerClock before = peers_.of(peer)->clock;
   peers_.record_clock(peer, static_cast<int64_t>(wall_clock_micros), static_cast<int64_t>(steady_micros()));
+  if (peers_.of(peer)->clock == before) return;  // check() follows this node's own clock
   const os::MutexLock lock(mutex_);
   adjust();
 }

@@ -54,7 +54,7 @@ void PartitionUpkeep::receive(UpkeepTick) {
   if (empty_check_) empty_check_->advance();
 }
 
-// A later leader waits until group 0 has confirmed the state again (replica_freshness.cpp).
+// A later leader waits until group 0 has confirmed the state again (actors/node/replica_manager.cpp).
 void PartitionUpkeep::receive(DesiredSplit& desired) {
   if (desired.term == replica_.node().term()) splitter_.set_desired_split(std::move(desired.split));
 }
