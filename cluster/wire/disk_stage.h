@@ -1,0 +1,62 @@
+// The stages in which work stops as a node's disk fills up (docs/operate/disks.md). Every decision about disk space starts here,
+// and no other file computes a multiple of --disk-reserve. Pure.
+//
+// Free space always means what is left after the room for compactions.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "cluster/wire/disk_usage.h"
+
+namespace stator::cluster {
+
+// Each stage includes the restrictions of those before it, so stages can be compared.
+enum class DiskStage : uint8_t {
+  kAmple,
+  kNoJobs,     // Jobs and copies of replicas stop, so that they never make the node refuse clients' writes.
+  kFull,       // Only writes that free space are accepted.
+  kPaused,     // Replicas store no writes, unless they are needed for a majority.
+  kExhausted,  // Not even deletions are stored. The rest is for compactions, elections and the metadata.
+};
+
+// Returns the free space below which `stage` begins. With a reserve of 0, none ever does.
+constexpr uint64_t stage_threshold(DiskStage stage, uint64_t reserve) {
+  constexpr uint64_t kExhaustedBytesMax = uint64_t{32} << 20U;
+  switch (stage) {
+    case DiskStage::kNoJobs:
+      return reserve + (reserve / 2);
+    case DiskStage::kFull:
+      return reserve;
+    case DiskStage::kPaused:
+      return reserve / 2;
+    case DiskStage::kExhausted:
+      return std::min(reserve / 8, kExhaustedBytesMax);
+    case DiskStage::kAmple:
+      break;
+  }
+  return UINT64_MAX;
+}
+
+// A disk that `was_full` stays so until a quarter more than the reserve is free, so that writes do not start and stop all the
+// time.
+constexpr DiskStage disk_stage(uint64_t free_bytes, uint64_t reserve, bool was_full) {
+  using enum DiskStage;
+  for (const DiskStage stage : {kExhausted, kPaused, kFull, kNoJobs}) {
+    const uint64_t margin = stage == kFull && was_full ? reserve / 4 : 0;
+    if (free_bytes < stage_threshold(stage, reserve) + margin) return stage;
+  }
+  return kAmple;
+}
+
+// Returns the stage of a node from its report. `is_full` is from its verdict, which is more recent, and decides between kNoJobs
+// and kFull. The result can be a later stage than the node's own while it withholds a CopyMargin, which the report does not set
+// apart.
+inline DiskStage disk_stage(const DiskUsage& disk, bool is_full) {
+  // What a copy may borrow is the threshold of kNoJobs.
+  const uint64_t reserve = disk.borrowable_bytes() / 3 * 2;
+  const DiskStage stage = disk_stage(disk.free_bytes - std::min(disk.free_bytes, disk.withheld_bytes), reserve, is_full);
+  return is_full ? std::max(stage, DiskStage::kFull) : std::min(stage, DiskStage::kNoJobs);
+}
+
+}  // namespace stator::cluster
