@@ -16,11 +16,11 @@ namespace {
 constexpr uint64_t kRoomForItemSyncBytes = uint64_t{8} * 1024 * 1024;
 
 // A node that cannot be reached has no value.
-using RoomByNode = std::map<model::NodeId, std::optional<cluster::DiskRoom>>;
+using RoomByNode = std::map<model::NodeId, std::optional<cluster::DiskStage>>;
 
 RoomByNode room_by_node(const ClusterView& view, const DiskGuard& disk) {
-  using enum cluster::DiskRoom;
-  const auto room = [](bool full, bool exhausted) { return exhausted ? kExhausted : full ? kReserveOnly : kAmple; };
+  using enum cluster::DiskStage;
+  const auto room = [](bool full, bool exhausted) { return exhausted ? kExhausted : full ? kFull : kAmple; };
   RoomByNode rooms{{view.self(), room(disk.was_low(), disk.was_exhausted())}};
   for (const model::NodeId peer : view.peers.snapshot()->connected()) {
     const cluster::HealthReport report = view.peers.of(peer)->health;
@@ -29,12 +29,12 @@ RoomByNode room_by_node(const ClusterView& view, const DiskGuard& disk) {
   return rooms;
 }
 
-std::vector<std::optional<cluster::DiskRoom>> room_of_voters(const ClusterView& view, const cluster::ClusterState& state,
-                                                             model::PartitionId id, RoomByNode& rooms) {
+std::vector<std::optional<cluster::DiskStage>> room_of_voters(const ClusterView& view, const cluster::ClusterState& state,
+                                                              model::PartitionId id, RoomByNode& rooms) {
   const cluster::Partition* partition = state.partitions.get(id);
   if (partition == nullptr) return {};
   const auto leader = view.leaders.details(id);
-  std::vector<std::optional<cluster::DiskRoom>> voters;
+  std::vector<std::optional<cluster::DiskStage>> voters;
   for (const cluster::ReplicaPlace& place : partition->replicas) {
     if (!leader || leader->members.voters.empty() || raft::is_voter(leader->members, place.id))
       voters.push_back(rooms[place.node]);
@@ -57,7 +57,7 @@ void update_majority_room(const ClusterView& view, const DiskGuard& disk) {
   // The last call has to lift all restrictions, even if a disk has just filled up and is not in a verdict yet.
   RoomByNode rooms = is_any_disk_full(view) ? room_by_node(view, disk) : RoomByNode();
   for (const HeldReplicas::Held& held : view.replicas.all()) {
-    if (held.port) held.port->room->set_majority(cluster::room_of_majority(room_of_voters(view, *state, held.partition, rooms)));
+    if (held.port) held.port->room->set_majority(cluster::stage_of_majority(room_of_voters(view, *state, held.partition, rooms)));
   }
 }
 
@@ -79,7 +79,9 @@ void reclaim_space(const ClusterView& view, const NodeStorage& storage, bool is_
   const bool has_large_logs = raft_log_bytes(view, storage) > reserve;
   RoomByNode rooms = room_by_node(view, *storage.disk);
   // A member that is left behind needs a snapshot, for which it may have no room. So the logs keep waiting for one that follows.
-  const auto is_absent = [](std::optional<cluster::DiskRoom> room) { return room <= cluster::DiskRoom::kExhausted; };
+  const auto is_absent = [](std::optional<cluster::DiskStage> stage) {
+    return !stage || stage == cluster::DiskStage::kExhausted;
+  };
   for (const HeldReplicas::Held& held : replicas) {
     if (!held.port) continue;
     const bool gives_up = has_large_logs && std::ranges::any_of(room_of_voters(view, *state, held.partition, rooms), is_absent);

@@ -125,11 +125,11 @@ api::Result<api::Answer> drained_answer(const PartitionPort& port, const std::st
   return api::Answer(std::move(answer));
 }
 
-// Space is checked later, when the effects of the write are known (cluster/items/space_rules.h).
+// Space is checked later, when the effects of the write are known (cluster/items/space_rules.h). So is a stalled backlog, except in
+// a strongly consistent table, where a deletion would still wait behind the other entries of the journal.
 std::optional<api::Failure> refusal_of_write(const PartitionPort& port) {
-  if (port.upkeep->has_full_backlog())
-    return api::throughput_exceeded("Too many writes wait for the table's global secondary indexes; retry later");
-  return std::nullopt;
+  if (!port.upkeep->has_full_backlog() || (port.room->has_stalled_backlog() && !port.held->strong)) return std::nullopt;
+  return api::Failure(index_backlog_is_full());
 }
 
 using WrittenPart = std::variant<api::ItemAnswer, api::Error>;
@@ -235,19 +235,26 @@ void PartitionServer::serve_load(const Routes& routes, PartitionPort& port, cons
   port.write({cluster::load_action(call->request, port.held->range()), std::nullopt, std::move(done)}, batch);
 }
 
-// A job must not make a follower pause, so it needs room on all replicas.
 std::optional<api::Failure> PartitionServer::refusal_of_job_rows(const Routes& routes, const PartitionPort& port) const {
-  if (!port.leads()) return refusal_of_write(port);
-  if (std::string message = port.room->limit_message(); !message.empty()) return api::limit_exceeded(std::move(message));
-  if (disk_.room_for_jobs() < kJobRowsRoomBytes)
-    return api::limit_exceeded("The disk of the partition's leader has no room left for jobs above --disk-reserve");
+  if (!port.leads()) return std::nullopt;
+  std::optional<model::NodeId> full;
   if (const auto partition = routes.map.find(port.partition())) {
-    const auto full = std::ranges::find_if(partition->replicas, is_full_, &cluster::ReplicaPlace::node);
-    if (full != partition->replicas.end())
-      return api::limit_exceeded("The disk of node " + std::to_string(full->node.value) +
-                                 " has no room left above --disk-reserve");
+    const auto place = std::ranges::find_if(partition->replicas, is_full_, &cluster::ReplicaPlace::node);
+    if (place != partition->replicas.end()) full = place->node;
   }
-  return refusal_of_write(port);
+  std::string limit = port.room->limit_message();
+  const cluster::DiskStage fullest = full ? cluster::DiskStage::kFull : cluster::DiskStage::kAmple;
+  switch (judge_room(cluster::DiskWork::kJobRows, {disk_.stage_after(kJobRowsRoomBytes), fullest, !limit.empty()})) {
+    case cluster::Shortage::kTableLimit:
+      return api::limit_exceeded(std::move(limit));
+    case cluster::Shortage::kOwnDisk:
+      return api::limit_exceeded("The disk of the partition's leader has no room left for jobs above --disk-reserve");
+    case cluster::Shortage::kOtherDisks:
+      return api::limit_exceeded("The disk of node " + std::to_string(full->value) + " has no room left above --disk-reserve");
+    case cluster::Shortage::kNone:
+      break;
+  }
+  return port.upkeep->has_full_backlog() ? std::optional(api::Failure(index_backlog_is_full())) : std::nullopt;
 }
 
 // A window without lines is never refused, so that a bulk put can always be cancelled.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/regions/definition_step.h"
+#include "cluster/replica/disk_room.h"
 #include "model/checksum.h"
 #include "net/regions/region_messages.h"
 
@@ -136,7 +137,9 @@ void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time no
   const model::Replication& replication = *table->replication;
   // Partitions already refuse this region's growing writes when the disk is full. The voter goes on for as long as a follower
   // does, because deletions need it, and cannot overtake the entries before them.
-  const bool disk_full = services_.node.short_of_disk() && !services_.disk.claim(0, services_.disk.reserve() / 2);
+  const bool disk_full =
+      services_.node.short_of_disk() &&
+      judge_room(cluster::DiskWork::kJournalEntry, {services_.disk.stage_with_claims()}) != cluster::Shortage::kNone;
   os::MutexLock lock(mutex_);
   if (closed_) return;
   std::vector<net::Done> expired = take_expired(now);

@@ -38,6 +38,8 @@ class LeaderRole {
   // The replica has applied entries, or has begun or ceased to serve. Its rows are in `space`.
   virtual void observe(model::SpaceId space) = 0;
   virtual void handle(LeaderInput& input) = 0;
+  // Whether too many marks wait for a global index that has no room for their entries.
+  virtual bool has_stalled_backlog() const = 0;
 };
 
 }  // namespace stator::actors

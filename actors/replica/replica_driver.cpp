@@ -283,7 +283,11 @@ void ReplicaDriver::handle(Transfer& transfer, uint64_t now) {
   (void)replica_->transfer_leadership(transfer.to, now);  // whoever wished it sees what came of it
 }
 void ReplicaDriver::handle(LeaderInput& input, uint64_t) {
-  if (leader_) return leader_->handle(input);
+  if (leader_) {
+    leader_->handle(input);
+    if (services_.room) services_.room->set_stalled_backlog(leader_->has_stalled_backlog());
+    return;
+  }
   refuse(std::move(input));
 }
 void ReplicaDriver::handle(Room&, uint64_t) { submit_stalled(); }
@@ -312,6 +316,7 @@ void ReplicaDriver::change_role(const raft::SoftState& soft) {
   const raft::Term term = soft.role == raft::Role::kLeader ? soft.term : 0;
   if (std::exchange(lead_term_, term) == term) return;
   leader_.reset();
+  if (services_.room) services_.room->set_stalled_backlog(false);
   if (term != 0 && events_.elected) leader_ = events_.elected(*replica_);
 }
 

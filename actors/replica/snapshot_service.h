@@ -67,7 +67,7 @@ class SnapshotService {
   }
 
   // On the snapshots' thread: whether what comes may be written. A copy stops before clients' writes would be refused.
-  bool has_room() const { return !disk_ || disk_->room_for_jobs() != 0; }
+  bool has_room() const { return !disk_ || disk_->stage_after(0) == cluster::DiskStage::kAmple; }
 
   // The snapshots that a node receives divide one window, so that their waiting pieces are bounded for the node. Each counts while
   // it holds the result of begin_receiving().

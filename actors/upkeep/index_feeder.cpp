@@ -9,6 +9,7 @@
 #include "actors/upkeep/upkeep_scan.h"
 #include "api/internal/index_writes.h"
 #include "cluster/items/index_feed.h"
+#include "cluster/replica/disk_room.h"
 
 namespace stator::actors {
 
@@ -16,6 +17,7 @@ struct FeedOutcome {
   std::string cursor;  // where the cycle goes on; empty if it has ended
   bool found_marks = false;
   bool ok = true;
+  bool lacks_room = false;  // an index refused entries for that reason, which leaves `ok` as it is
   bool skipped_damage = false;
   std::vector<model::RowWrite> deletions;  // of the marks that their indexes have received
 };
@@ -31,13 +33,16 @@ struct MarksToFeed {
 // group of each part of the request.
 void settle_marks(std::vector<cluster::MarkGroup>& groups, const std::vector<size_t>& group_of,
                   const api::Result<api::Answer>& result, FeedOutcome& outcome) {
-  outcome.ok = result.ok();
-  if (!result.ok()) return;
+  const auto refused = [&](const api::Error& error) {
+    outcome.lacks_room = outcome.lacks_room || cluster::is_lack_of_room(error);
+    outcome.ok = outcome.ok && cluster::is_lack_of_room(error);
+  };
+  if (!result.ok()) return refused(result.error());
   const auto& parts = std::get<api::BatchAnswer>(*result).parts;
   for (size_t i = 0; i < group_of.size(); ++i) {
     if (std::holds_alternative<api::ItemAnswer>(parts[i])) continue;
     groups[group_of[i]].mark_keys.clear();
-    outcome.ok = false;
+    refused(std::get<api::Error>(parts[i]));
   }
   for (cluster::MarkGroup& group : groups) {
     for (std::string& key : group.mark_keys) outcome.deletions.push_back({model::RowKind::kDirty, std::move(key), std::nullopt});
@@ -104,7 +109,8 @@ void send_marked_items(const LedPartition& partition, MarksToFeed marks, ReturnT
 
 // What its predecessor left undone is not known: the first cycle finds out.
 void IndexFeeder::begin() {
-  clean_through_ = 0;
+  if (is_stalled()) recent_.forget();  // it lacks the marks that were offered
+  clean_through_ = offered_through_ = 0;
   mark_times_.clear();
   mark_applied();
   cursor_.clear();
@@ -127,7 +133,7 @@ void IndexFeeder::hold(AwaitIndexes write) {
 UpkeepTime IndexFeeder::release_answers(UpkeepTime now) {
   for (; !held_.empty(); held_.pop_front()) {
     auto& [write, deadline] = held_.front();
-    if (partition_.serving && !has_settled(write.index) && now < deadline) return deadline;
+    if (partition_.serving && write.index > offered_through_ && now < deadline) return deadline;
     write.answer();
   }
   return kNeverDue;
@@ -152,6 +158,7 @@ void IndexFeeder::marked(raft::Index index) {
 
 void IndexFeeder::settled_through(raft::Index index) {
   clean_through_ = std::max(clean_through_, index);
+  offered_through_ = std::max(offered_through_, index);
   while (!mark_times_.empty() && mark_times_.front().first <= clean_through_) mark_times_.pop_front();
 }
 
@@ -175,7 +182,8 @@ void IndexFeeder::feed(StepDone done) {
   if (cursor_.empty()) {
     cycle_applied_ = partition_.applied;
     cycle_clean_ = true;
-    if (recent_.next(clean_through_, kUpkeepRows, cycle_applied_, marks.rows)) marks.cursor.reset();
+    // The marks that have stalled the feed are only in the rows.
+    if (!is_stalled() && recent_.next(clean_through_, kUpkeepRows, cycle_applied_, marks.rows)) marks.cursor.reset();
   }
   on_reader(*services_.index_memory, send_marked_items, std::move(marks),
             [this, done = std::move(done)](std::optional<FeedOutcome> outcome) {
@@ -183,8 +191,29 @@ void IndexFeeder::feed(StepDone done) {
             });
 }
 
+bool IndexFeeder::has_new_marks() const {
+  return is_stalled() && offered_through_ < std::min(newest_mark_, partition_.applied) && injected_lag().count() == 0;
+}
+
+// Marks that are refused, or are no longer in memory, are left to the cycles.
+void IndexFeeder::offer_new_marks(StepDone done) {
+  MarksToFeed marks;
+  raft::Index through = partition_.applied;
+  (void)recent_.next(offered_through_, kUpkeepRows, through, marks.rows);
+  on_reader(*services_.index_memory, send_marked_items, std::move(marks),
+            [this, through, done = std::move(done)](std::optional<FeedOutcome> outcome) {
+              if (!outcome) return done(false);
+              offered_through_ = std::max(offered_through_, through);
+              delete_marks(std::move(outcome->deletions), outcome->ok, done);
+            });
+}
+
 void IndexFeeder::fed(FeedOutcome outcome, const StepDone& done) {
   cursor_ = std::move(outcome.cursor);
+  if (outcome.lacks_room) {
+    cycle_clean_ = false;
+    if (!is_stalled()) offered_through_ = std::max(offered_through_, cycle_applied_);
+  }
   if (!outcome.ok || outcome.skipped_damage) {
     cycle_clean_ = false;
     recent_.forget();  // so that what cannot be settled does not hold up the others
@@ -194,9 +223,13 @@ void IndexFeeder::fed(FeedOutcome outcome, const StepDone& done) {
     if (cycle_clean_) settled_through(cycle_applied_);
   }
   if (!outcome.found_marks || unindexed() == 0) marks_waiting_ = 0;  // after a split some were the other half's
-  const size_t count = outcome.deletions.size();
-  if (count == 0) return done(outcome.ok);
-  write_rows(std::move(outcome.deletions), [this, count, ok = outcome.ok, done](bool written) {
+  delete_marks(std::move(outcome.deletions), outcome.ok && !outcome.lacks_room, done);
+}
+
+void IndexFeeder::delete_marks(std::vector<model::RowWrite> deletions, bool ok, const StepDone& done) {
+  const size_t count = deletions.size();
+  if (count == 0) return done(ok);
+  write_rows(std::move(deletions), [this, count, ok, done](bool written) {
     if (written) {
       marks_waiting_ -= std::min<uint64_t>(count, marks_waiting_);
     } else {

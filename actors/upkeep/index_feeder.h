@@ -1,5 +1,8 @@
 // IndexFeeder: takes the marks of a partition's changed items to its table's global indexes (cluster/items/index_feed.h), and, in
 // a cluster of one, holds answers to writes until the indexes show them.
+//
+// Marks are read in cycles. If an index has no room for some entries, their marks stay for later cycles, and the feed is
+// *stalled* until one succeeds. Meanwhile new marks are offered once ahead of the cycle, so that deletions do not wait for it.
 #pragma once
 
 #include <chrono>
@@ -44,22 +47,28 @@ class IndexFeeder : public UpkeepTask {
   UpkeepTime due(UpkeepTime now) const;
   // Sends the next marks.
   void feed(StepDone done);
+  bool is_stalled() const { return offered_through_ > clean_through_; }
+  // Whether the feed is stalled, and has marks for offer_new_marks().
+  bool has_new_marks() const;
+  void offer_new_marks(StepDone done);
   // Whether all marks that there were have had their turn since the last call.
   bool take_cycle_end() { return std::exchange(cycle_ended_, false); }
 
  private:
   void fed(FeedOutcome outcome, const StepDone& done);
+  void delete_marks(std::vector<model::RowWrite> deletions, bool ok, const StepDone& done);
   void marked(raft::Index index);
   void settled_through(raft::Index index);
   std::chrono::milliseconds injected_lag() const;
 
-  raft::Index newest_mark_ = 0;    // the newest entry that left marks
-  raft::Index clean_through_ = 0;  // the indexes have seen every mark up to here
-  uint64_t marks_seen_ = 0;        // the replica's count, as of the last look
-  uint64_t marks_waiting_ = 0;     // roughly: counted by applied entries and settled marks
-  cluster::RecentMarks recent_;    // those that need not be looked for
-  std::string cursor_;             // where in the marks the cycle goes on; empty: it begins
-  raft::Index cycle_applied_ = 0;  // as of the cycle's first step
+  raft::Index newest_mark_ = 0;      // the newest entry that left marks
+  raft::Index clean_through_ = 0;    // the indexes have seen every mark up to here
+  raft::Index offered_through_ = 0;  // no response waits for the marks up to here; at least clean_through_
+  uint64_t marks_seen_ = 0;          // the replica's count, as of the last look
+  uint64_t marks_waiting_ = 0;       // roughly: counted by applied entries and settled marks
+  cluster::RecentMarks recent_;      // those that need not be looked for
+  std::string cursor_;               // where in the marks the cycle goes on; empty: it begins
+  raft::Index cycle_applied_ = 0;    // as of the cycle's first step
   bool cycle_clean_ = true;
   bool cycle_ended_ = false;  // since take_cycle_end()
   // When marks were left, the oldest first: of each moment the newest entry. None up to clean_through_.

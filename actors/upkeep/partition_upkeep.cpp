@@ -121,7 +121,7 @@ void PartitionUpkeep::start_steps(UpkeepTime now, UpkeepTime& next_tick) {
   if (is_free(forgetting_) && is_due(keeper_.forgetting_due()))
     keeper_.forget(begin_step(forgetting_, "Cleaning up transactions"));
   // Expired items leave marks too. With one sweep for each cycle of marks, they cannot pile up ahead of those of clients.
-  if (is_free(sweeping_) && is_due(sweeper_.due()) && (sweeps_turn_ || feeder_.due(now) > now)) {
+  if (is_free(sweeping_) && is_due(sweeper_.due()) && (sweeps_turn_ || feeder_.is_stalled() || feeder_.due(now) > now)) {
     sweeps_turn_ = false;
     sweeper_.sweep(begin_step(sweeping_, "Deleting expired items"));
   }
@@ -129,24 +129,26 @@ void PartitionUpkeep::start_steps(UpkeepTime now, UpkeepTime& next_tick) {
   if (is_due(splitter_.due())) return splitter_.split(begin_step(main_, "Splitting"));
   if (is_due(counter_.due())) return counter_.count(begin_step(main_, "Counting items"));
   if (is_due(roller_.due(now))) return roller_.roll(begin_step(main_, "Closing a shard"));
+  constexpr const char* kFeedStep = "Updating a global index";
+  if (now < feed_paused_until_ && feeder_.has_new_marks()) return feeder_.offer_new_marks(begin_step(main_, kFeedStep));
   // The rest take turns, because under steady writes there are always marks.
   const bool marks = is_due(feeder_.due(now));
-  const bool builds = is_due(builder_.due());
+  const bool builds = is_due(std::max(builder_.due(), build_paused_until_));
   if (builds && (!marks || builds_turn_) && builder_.has_budget()) {
     builds_turn_ = false;
-    return builder_.build(begin_step(main_, "Building an index"));
+    return builder_.build(begin_step(main_, "Building an index", build_paused_until_));
   }
-  if (marks) feeder_.feed(begin_step(main_, "Updating a global index"));
+  if (marks && is_due(feed_paused_until_)) feeder_.feed(begin_step(main_, kFeedStep, feed_paused_until_));
 }
 
-StepDone PartitionUpkeep::begin_step(Track& track, const char* name) {
+StepDone PartitionUpkeep::begin_step(Track& track, const char* name, UpkeepTime& paused_until) {
   track.running = true;
-  return [this, &track, name](bool ok) {
+  return [this, &track, name, &paused_until](bool ok) {
     track.running = false;
     if (feeder_.take_cycle_end()) builds_turn_ = sweeps_turn_ = true;
     if (ok) return;
     port_.failed_step_ = name;
-    track.paused_until = UpkeepClock::now() + kUpkeepPause;
+    paused_until = UpkeepClock::now() + kUpkeepPause;
   };
 }
 

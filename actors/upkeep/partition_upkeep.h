@@ -40,6 +40,7 @@ class PartitionUpkeep final : public LeaderRole {
 
   void observe(model::SpaceId space) override;
   void handle(LeaderInput& input) override;
+  bool has_stalled_backlog() const override { return feeder_.is_stalled() && port_.has_full_backlog(); }
 
  private:
   struct Track {
@@ -58,7 +59,9 @@ class PartitionUpkeep final : public LeaderRole {
   void advance();
   // Starts the most urgent step that is due on each free track, and lowers `next_tick` to the time of the first that is not.
   void start_steps(UpkeepTime now, UpkeepTime& next_tick);
-  StepDone begin_step(Track& track, const char* name);
+  // A failure pauses the whole track, or only sets `paused_until`.
+  StepDone begin_step(Track& track, const char* name) { return begin_step(track, name, track.paused_until); }
+  StepDone begin_step(Track& track, const char* name, UpkeepTime& paused_until);
   void publish_figures();
   void publish_report();
 
@@ -77,6 +80,8 @@ class PartitionUpkeep final : public LeaderRole {
   std::shared_ptr<void> vector_cache_;  // keeps the entries of a vector index in memory
 
   Track main_, settling_, forgetting_, sweeping_;
+  // These two fail for as long as an index has no room, which must not hold up the marks of deletions.
+  UpkeepTime feed_paused_until_, build_paused_until_;
   bool builds_turn_ = false;  // a cycle of marks is over
   bool sweeps_turn_ = false;  // the same
   bool has_report_ = false;   // in the port

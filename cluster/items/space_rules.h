@@ -12,7 +12,8 @@ namespace stator::cluster {
 struct SpaceEffect {
   uint64_t written_bytes = 0;  // roughly, to the log
   bool frees = false;          // it deletes or shrinks items, and adds no index entry
-  bool grows_table = false;    // it frees nothing, and leaves larger items or a record of the change
+  bool grows_table = false;    // it frees nothing, and leaves larger items and index entries, or a record of the change
+  bool only_deletes = false;
 };
 
 class SpaceRules {

@@ -31,22 +31,26 @@ struct WriteScope {
   bool is_throttled() const { return limits != nullptr && limits->on(table); }
 };
 
+// Index entries cannot be refused once their write is accepted, so they count here.
 SpaceEffect space_effect_of(const model::Table& table, std::span<const api::ItemChange> changes) {
-  const auto is_new_entry = [](const api::IndexChange& index) {
-    return index.after && (!index.before || index.before->key != index.after->key);
-  };
-  uint64_t keys = 0, before = 0, after = 0;
+  const auto size_of = [](const std::optional<model::IndexEntry>& entry) { return entry ? entry->size_bytes : 0; };
+  uint64_t keys = 0, before = 0, after = 0, entries_before = 0, entries_after = 0;
   bool adds_entries = false;
   for (const api::ItemChange& change : changes) {
     keys += change.key.size();
     before += change.old_item ? change.old_item->size_bytes : 0;
     after += change.size_bytes;
-    adds_entries = adds_entries || std::ranges::any_of(change.indexes, is_new_entry);
+    for (const api::IndexChange& index : change.indexes) {
+      entries_before += size_of(index.before);
+      entries_after += size_of(index.after);
+      if (index.after && (!index.before || index.before->key != index.after->key)) adds_entries = true;
+    }
   }
   // Where each version is kept, an item that shrinks byte by byte would take the square of its size.
   const bool keeps_changes = table.stream() != nullptr || table.archived || table.global();
-  const bool frees = after == 0 || (!adds_entries && (keeps_changes ? 2 * after <= before : after < before));
-  return {keys + after + (table.keeps_old_images() ? before : 0), frees, !frees && (after > before || keeps_changes)};
+  const bool grows = after + entries_after > before + entries_before;
+  const bool frees = after == 0 || (!adds_entries && !grows && (keeps_changes ? 2 * after <= before : after < before));
+  return {keys + after + (table.keeps_old_images() ? before : 0), frees, !frees && (grows || keeps_changes), after == 0};
 }
 
 // Replaces the effects of a write for which there is no space. Entries of indexes and writes of other regions have been promised

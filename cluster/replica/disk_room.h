@@ -1,30 +1,73 @@
-// What a Raft group can store when the disks of its members fill up (docs/internals/space.md). Pure.
+// Decides whether a replica has room for a piece of work, from the stages of its group's disks and its table's limit
+// (docs/internals/space.md). Pure.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "api/error.h"
 #include "cluster/log/log_entry.h"
+#include "cluster/wire/disk_stage.h"
 #include "raft/messages.h"
 
 namespace stator::cluster {
 
-// In ascending order.
-enum class DiskRoom : uint8_t {
-  kExhausted,    // what is left is for compactions, elections and the metadata
-  kReserveOnly,  // for writes that free space
-  kAmple,
+enum class DiskWork : uint8_t {
+  kJobRows,       // of a restore, an import, a bulk put or the build of an index
+  kGrowingWrite,  // makes its table larger, counting its index entries and the record of the change
+  kOtherWrite,    // neither grows nor frees, or has been promised to a client: an index entry, or a write of another region
+  kJournalEntry,  // A deletion cannot overtake the entries before it, so all of them may use a part of the reserve.
+  kAppend,        // entries that a follower is to store
+  kFreeingWrite,
 };
 
-// The room that a majority has. A voter that cannot be reached is empty. If those are the majority, the cause is not a disk.
-inline DiskRoom room_of_majority(std::vector<std::optional<DiskRoom>> voters) {
-  if (voters.empty()) return DiskRoom::kAmple;
-  std::ranges::sort(voters, std::greater());
-  return voters[voters.size() / 2].value_or(DiskRoom::kAmple);
+struct RoomFacts {
+  DiskStage own = DiskStage::kAmple;
+  DiskStage group = DiskStage::kAmple;  // of a majority; for kJobRows, which must not make any follower pause, of the fullest
+  bool over_limit = false;
+};
+
+enum class Shortage : uint8_t { kNone, kTableLimit, kOwnDisk, kOtherDisks };
+
+constexpr Shortage judge_room(DiskWork work, RoomFacts facts) {
+  using enum DiskStage;
+  const auto stops_at = [&](DiskStage own, DiskStage group) {
+    if (facts.own >= own) return Shortage::kOwnDisk;
+    return facts.group >= group ? Shortage::kOtherDisks : Shortage::kNone;
+  };
+  switch (work) {
+    case DiskWork::kJobRows:
+      return facts.over_limit ? Shortage::kTableLimit : stops_at(kNoJobs, kFull);
+    case DiskWork::kGrowingWrite:
+      return facts.over_limit ? Shortage::kTableLimit : stops_at(kFull, kFull);
+    case DiskWork::kOtherWrite:
+      return stops_at(kFull, kFull);
+    case DiskWork::kJournalEntry:
+      return stops_at(kPaused, kExhausted);
+    case DiskWork::kAppend:
+      // While the others are a majority with room, a follower saves space for the time when they need it to delete.
+      return facts.own >= (facts.group < kFull ? kPaused : kExhausted) ? Shortage::kOwnDisk : Shortage::kNone;
+    case DiskWork::kFreeingWrite:
+      break;
+  }
+  return stops_at(kExhausted, kExhausted);
+}
+
+// A voter that cannot be reached has no stage. If no majority can be reached, the cause of a failure is not a disk.
+inline DiskStage stage_of_majority(std::vector<std::optional<DiskStage>> voters) {
+  const size_t last_needed = voters.size() / 2;
+  std::erase(voters, std::nullopt);
+  std::ranges::sort(voters);
+  return last_needed < voters.size() ? voters[last_needed].value_or(DiskStage::kAmple) : DiskStage::kAmple;
+}
+
+// The refusals of earlier releases have no ErrorCause, so this delay is what tells a full disk from other causes of status 503.
+inline constexpr uint32_t kNoRoomRetryMs = 1'000;
+inline bool is_lack_of_room(const api::Error& error) {
+  return error.code == api::ErrorCode::kServiceUnavailable && error.retry_after_ms == kNoRoomRetryMs;
 }
 
 // Filters the Appends of a follower that has no room for writes. To Raft, they are lost or shorter messages, so this cannot

@@ -1,13 +1,11 @@
-// The stages in which work stops as a node's disk fills up (docs/operate/disks.md). Every decision about disk space starts here,
-// and no other file computes a multiple of --disk-reserve. Pure.
+// The stages in which work stops as a node's disk fills up (docs/operate/disks.md). No other file computes a multiple of
+// --disk-reserve. Pure.
 //
 // Free space always means what is left after the room for compactions.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
-
-#include "cluster/wire/disk_usage.h"
 
 namespace stator::cluster {
 
@@ -47,16 +45,6 @@ constexpr DiskStage disk_stage(uint64_t free_bytes, uint64_t reserve, bool was_f
     if (free_bytes < stage_threshold(stage, reserve) + margin) return stage;
   }
   return kAmple;
-}
-
-// Returns the stage of a node from its report. `is_full` is from its verdict, which is more recent, and decides between kNoJobs
-// and kFull. The result can be a later stage than the node's own while it withholds a CopyMargin, which the report does not set
-// apart.
-inline DiskStage disk_stage(const DiskUsage& disk, bool is_full) {
-  // What a copy may borrow is the threshold of kNoJobs.
-  const uint64_t reserve = disk.borrowable_bytes() / 3 * 2;
-  const DiskStage stage = disk_stage(disk.free_bytes - std::min(disk.free_bytes, disk.withheld_bytes), reserve, is_full);
-  return is_full ? std::max(stage, DiskStage::kFull) : std::min(stage, DiskStage::kNoJobs);
 }
 
 }  // namespace stator::cluster

@@ -27,9 +27,7 @@ def space(cluster, *words, code=0):
 
 def mebibytes(cluster, table, deleted=False):
     """Of the items, indexes, stream and unarchived changes."""
-    rows = [
-        row for row in json.loads(space(cluster, "list", "-o", "json"))["tables"] if (row["table"], row["deleted"]) == (table, deleted)
-    ]
+    rows = [row for row in json.loads(space(cluster, "list", "-o", "json"))["tables"] if (row["table"], row["deleted"]) == (table, deleted)]
     return [round(row[f"{part}_bytes"] / MIB) for row in rows for part in ("item", "index", "stream", "unarchived")]
 
 
@@ -74,6 +72,25 @@ def test_a_limit_stops_only_the_growth_of_its_table(own_cluster):
     for name in range(8):
         client.delete_item(TableName=table, Key={"pk": item(name)["pk"]})
     wait_for_puts(cluster, table, 200)
+
+
+def test_index_entries_count_as_growth(own_server, tmp_path):
+    server = own_server(data_dir=tmp_path / "data")
+    client = server.client()
+    projection = {"ProjectionType": "INCLUDE", "NonKeyAttributes": ["copy"]}
+    index = INDEX | {"KeySchema": [{"AttributeName": "tag", "KeyType": "HASH"}], "Projection": projection}
+    table = tables.create(client, attributes=["tag"], GlobalSecondaryIndexes=[index])
+    body, tag = {"S": "x" * (MIB // 4)}, {"S": "a"}
+    tables.put_many(client, table, [{"pk": {"S": str(n)}, "tag" if n else "gat": tag, "body": body} for n in range(8)])
+    space(server, "limit", table, "1MB")
+    put = lambda **item: raw_http.call(server.port, "PutItem", {"TableName": table, "Item": item})
+    wait_until(lambda: put(pk={"S": tables.unique_name()}).status == 400, "the table is over its limit")
+
+    assert b"space limit" in put(pk={"S": "0"}, tag=tag, body=body).body, "an item of the same size gets an entry"
+    assert b"space limit" in put(pk={"S": "1"}, tag=tag, copy={"S": body["S"][1:]}).body, "a smaller item gets a larger entry"
+    assert put(pk={"S": "2"}, tag={"S": "b"}, body=body).status == 200, "an entry only moves"
+    assert put(pk={"S": "0"}, tag=tag).status == 200, "the item shrinks by more than its new entry takes"
+    assert len(tables.scan_all(client, table, IndexName="all")) == 8
 
 
 def test_stream_records_are_counted_and_discarded(own_cluster):

@@ -7,11 +7,11 @@
 namespace stator::actors {
 namespace {
 
-using cluster::DiskRoom;
+using cluster::DiskStage;
 
 class ReplicaRoomTest : public ::testing::Test {
  protected:
-  static constexpr cluster::SpaceEffect kPut{10, false, true}, kOverwrite{10, false, false}, kDelete{10, true, false};
+  static constexpr cluster::SpaceEffect kPut{10, false, true}, kOverwrite{10, false, false}, kDelete{10, true, false, true};
 
   void set_free(uint64_t bytes) {
     free_ = bytes;
@@ -38,14 +38,10 @@ class ReplicaRoomTest : public ::testing::Test {
 };
 
 TEST_F(ReplicaRoomTest, TheMajorityDecides) {
-  using enum DiskRoom;
-  EXPECT_EQ(cluster::room_of_majority({kAmple, kExhausted, kAmple}), kAmple);
-  EXPECT_EQ(cluster::room_of_majority({kAmple, kExhausted, kReserveOnly}), kReserveOnly);
-  EXPECT_EQ(cluster::room_of_majority({kAmple, std::nullopt, kExhausted}), kExhausted);
-  EXPECT_EQ(cluster::room_of_majority({kAmple, kAmple, kReserveOnly, kReserveOnly}), kReserveOnly);
+  using enum DiskStage;
   set_free(100'000);
   EXPECT_FALSE(room_.is_short());
-  room_.set_majority(kReserveOnly);
+  room_.set_majority(kFull);
   EXPECT_TRUE(room_.is_short() && room_.refuse(kOverwrite));
   EXPECT_FALSE(room_.refuse(kDelete));
   room_.set_majority(kExhausted);
@@ -70,13 +66,21 @@ TEST_F(ReplicaRoomTest, ALimitRefusesOnlyGrowth) {
   EXPECT_FALSE(room_.is_short() || room_.refuse(kPut));
 }
 
+TEST_F(ReplicaRoomTest, OnlyDeletionsPassAStalledBacklog) {
+  set_free(100'000);
+  room_.set_stalled_backlog(true);
+  EXPECT_TRUE(room_.is_short());
+  EXPECT_EQ(room_.refuse({.frees = true}).value_or(api::Error{}).code, api::ErrorCode::kProvisionedThroughputExceeded);
+  EXPECT_FALSE(room_.refuse(kDelete));
+}
+
 TEST_F(ReplicaRoomTest, AFollowerSavesHalfOfItsReserveUntilItIsNeeded) {
   set_free(4'000);
   EXPECT_EQ(offer("w"), 1);
   set_free(3'999);
   EXPECT_EQ(offer("w"), 0);
   EXPECT_TRUE(room_.is_paused());
-  room_.set_majority(DiskRoom::kReserveOnly);
+  room_.set_majority(DiskStage::kFull);
   EXPECT_EQ(offer("w"), 1);
   EXPECT_FALSE(room_.is_paused());
 }

@@ -7,6 +7,7 @@ import shutil
 
 import pytest
 from harness import commands, raw_http, regions, tables
+from harness.dev_routes import post
 from harness.waiting import during, wait_until
 
 MIB = 1024 * 1024
@@ -220,6 +221,36 @@ def test_a_shorter_index_key_frees_nothing(own_server, tmp_path):
     server.start()
     assert tables.refusal(server.client().put_item, TableName=table, Item=key(1) | {"stage": {"S": "done"}})[2] == 503
     server.client().put_item(TableName=table, Item=key(1) | {"stage": {"S": "pending"}})
+
+
+def test_deletions_pass_index_entries_that_wait_for_room(small_disks, own_server):
+    """So many entries wait that the table refuses other writes for that reason too. None of them may be lost."""
+    disk = small_disks("disk", 600)
+    server = own_server(data_dir=disk.folder / "data", args=["--dev", "--disk-reserve", str(RESERVE_MIB), "--partitions-per-table", "1"])
+    client = server.client()
+    indexes = [INDEX | {"IndexName": f"index{n}"} for n in range(20)]
+    table = tables.create(client, GlobalSecondaryIndexes=indexes)
+    indexed = lambda name: {item["pk"]["S"] for item in tables.scan_all(client, table, IndexName=name)}
+    early, late = {f"early{n}" for n in range(10)}, {str(n) for n in range(5000)}
+    tables.put_many(client, table, map(key, early))
+    wait_until(lambda: not server.metric("stator_index_marks_waiting"), "the indexes are complete")
+    assert post(server, "/faults", {"kind": "index-lag", "delay_ms": 3_600_000})[0] == 200
+    tables.put_many(client, table, map(key, late))
+    client.put_item(TableName=table, Item=key("last"))
+    wait_until(lambda: disk.fill(leave=(RESERVE_MIB - 8) * MIB) or server.metric("stator_disk_full"), "the disk is full")
+    assert commands.run("fault", "clear", "--admin", f"http://127.0.0.1:{server.admin_port}").returncode == 0
+
+    delete = lambda name: raw_http.call(server.port, "DeleteItem", {"TableName": table, "Key": key(name)}).status
+    wait_until(lambda: delete("absent") == 200, "deletions are accepted")
+    assert tables.refusal(client.put_item, TableName=table, Item=key("new"))[0] == "ProvisionedThroughputExceededException"
+    while early:
+        assert delete(early.pop()) == 200
+        assert indexed("index0") == early
+    assert delete("last") == 200
+
+    disk.empty()
+    wait_until(lambda: not server.metric("stator_index_marks_waiting"), "the indexes have caught up")
+    assert indexed("index0") == indexed("index19") == late
 
 
 @pytest.mark.parametrize("cores", ["2", "4"])

@@ -68,6 +68,11 @@ MECHANISMS = {
         r'call(_once)?\(\s*"(Scan|ListBackups|ListStreams)"',
         ('client.call("Scan", request)',),
     ),
+    "multiples of the disk's reserve": Mechanism(
+        ("cluster/wire/disk_stage.h",),
+        r"\b(disk_)?reserve(_|_bytes|\(\))? [*/] \d|\d \* [\w.>-]*\b(disk_)?reserve(_|_bytes)?\b",
+        ("disk.reserve() / 2", "reserve_ + reserve_ / 4", "2 * options.disk_reserve_bytes"),
+    ),
     "accepting": Mechanism(("net/socket/acceptor.cpp",), r"async_accept", ("acceptor_.async_accept(handler);",)),
 }
 
