@@ -3,11 +3,17 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+
 #include "actors/replica/admission.h"
-#include "actors/replica/replica_room.h"
-#include "actors/runtime/clock.h"
 #include "actors/replica/long_inputs.h"
+#include "actors/replica/replica_room.h"
+#include "actors/replica/store_view.h"
 #include "actors/replica/turn_pass.h"
+#include "actors/runtime/clock.h"
 #include "cluster/items/item_machine.h"
 #include "storage/items/shared_space.h"
 
@@ -31,6 +37,105 @@ bool may_begin_history(const cluster::ApplyWork& work, cluster::Replica& replica
 }
 
 api::Error not_here(const char* why) { return api::not_leading(why).error; }
+
+// A reader hands over the rows that it has loaded once they take this much memory.
+constexpr uint64_t kLoadedTogetherBytes = uint64_t{4} << 20U;
+
+// Loads rows for writes, and sends them to the replica. Large rows come a few at a time, so that the replica is done with them
+// before the next ones take memory.
+struct RowLoader : std::enable_shared_from_this<RowLoader> {
+  using Loads = std::vector<cluster::RowLoad>;
+  enum class Place : uint8_t { kInTurn, kReader, kDiskReader };
+
+  RowLoader(const storage::ItemStore& store, storage::ReaderPool& pool, RowMemory rows)
+      : items(store), readers(pool), memory(std::move(rows)) {}
+
+  // Leaves in `loads` what is still to be done.
+  void run(Loads& loads, Place place) const {
+    StoreView view(items, partition, space);
+    if (place == Place::kDiskReader) {
+      view.yield_to(readers, table);
+      view.expect(names_of(loads));
+    } else {
+      view.stay_in_memory();
+    }
+    uint64_t loaded_bytes = 0;
+    RowsLoaded loaded;
+    loaded.rows.reserve(loads.size());
+    Loads on_disk;
+    for (cluster::RowLoad& load : loads) {
+      LoadedRow read = read_row(view, load);
+      if (view.take_miss()) {
+        on_disk.push_back(std::move(load));
+        continue;
+      }
+      const bool is_last = place == Place::kInTurn && is_large_row(read);
+      if (const uint64_t bytes = read.row.ok() ? RowMemory::bytes_of(*read.row) : 0; bytes != 0) {
+        read.row = memory.hold(std::move(*read.row), bytes, required.contains(load.load));
+        loaded_bytes += bytes;
+      }
+      // A disk reader's view still refers to the key.
+      read.load = place == Place::kDiskReader ? cluster::RowLoad(load) : std::move(load);
+      loaded.rows.push_back(std::move(read));
+      if (is_last || loaded_bytes >= kLoadedTogetherBytes) break;
+    }
+    loads.erase(loads.begin(), loads.begin() + std::ssize(loaded.rows) + std::ssize(on_disk));
+    loaded.more_on_disk = !on_disk.empty();
+    if (!loaded.rows.empty()) mailbox->push(std::move(loaded));
+    if (!on_disk.empty()) submit(std::move(on_disk), Place::kDiskReader);
+  }
+
+  void submit(Loads loads, Place place) const {
+    storage::ReaderPool& pool = place == Place::kDiskReader ? readers.for_disk() : readers;
+    // An item collection without a recorded size is read whole, which must not occupy the thread that is reserved for items.
+    const auto scans = [](const cluster::RowLoad& load) { return !load.collection.empty() && !load.sized; };
+    const os::WorkTicket ticket =
+        std::ranges::any_of(loads, scans) ? os::WorkTicket{} : os::WorkTicket{model::WorkClass::kItem, table.value};
+    const auto shared = std::make_shared<Loads>(std::move(loads));
+    const auto job = [self = shared_from_this(), shared, place] {
+      self->run(*shared, place);
+      if (!shared->empty()) self->mailbox->push(Run{[rest = self->load_rest, shared] { rest(std::move(*shared)); }});
+    };
+    if (pool.try_submit(job, ticket)) return;
+    const api::Error error = shed_work(pool, {}, model::ShedReason::kOverloaded);
+    RowsLoaded refused;
+    for (cluster::RowLoad& load : *shared) refused.rows.push_back({std::move(load), api::Failure(error)});
+    mailbox->push(std::move(refused));
+  }
+
+  LoadedRow read_row(const StoreView& view, const cluster::RowLoad& load) const {
+    auto row = load.kind == model::RowKind::kItem ? view.get_for_write(load.key, tombstones) : view.raw_row(load.kind, load.key);
+    if (!row.ok() || load.collection.empty()) return {{}, std::move(row)};
+    auto bytes = load.sized ? view.recorded_collection_bytes(load.collection) : view.collection_bytes(load.collection);
+    if (!bytes.ok()) return {{}, api::Failure(bytes.error())};
+    return {{}, std::move(row), *bytes};
+  }
+
+  static std::vector<StoreView::RowName> names_of(const Loads& loads) {
+    std::vector<StoreView::RowName> names;
+    for (const cluster::RowLoad& load : loads) {
+      names.push_back({load.kind, load.key});
+      if (!load.collection.empty()) names.push_back({model::RowKind::kCollectionSize, load.collection});
+    }
+    return names;
+  }
+
+  const storage::ItemStore& items;
+  storage::ReaderPool& readers;
+  const RowMemory memory;
+  model::PartitionId partition;
+  model::SpaceId space;
+  model::TableId table;
+  bool tombstones = false;
+  std::set<uint64_t> required;  // the loads that are not refused for lack of memory
+  std::shared_ptr<Mailbox<ReplicaInput>> mailbox;
+  std::function<void(Loads)> load_rest;  // runs in a turn of the replica
+};
+
+constexpr uint64_t kWriteReservationBytes = uint64_t{1} << 20U;  // about the copies of one of the largest items
+constexpr size_t kLogReadBytesMax = size_t{1} << 20U;
+// Waiting writes count in the memory of requests only until their deadline, so a queue that is this far behind takes no more.
+constexpr std::chrono::seconds kWriteWaitMax{4};
 
 }  // namespace
 
@@ -494,6 +599,147 @@ void ReplicaDriver::fail(const std::string& why) {
   if (events_.failed)
     events_.failed(why);  // before anyone is answered: who asks then sees a node that is not ready
   abandon_clients();
+}
+
+// --- loads of rows from the disk
+
+// On this thread, where it has time, while rows are small and come out of memory; else on a reader's.
+void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
+  const auto& machine = static_cast<const cluster::ItemMachine&>(replica_->machine());
+  const auto loader = std::make_shared<RowLoader>(services_.store.items(), services_.readers, services_.memory->rows);
+  // A decided transaction cannot be refused, so the items that transactions hold are loaded however much memory is in use.
+  if (const cluster::Locks& locks = machine.locks(); !locks.empty()) {
+    for (const cluster::RowLoad& load : loads) {
+      if (locks.find(load.key) != nullptr) loader->required.insert(load.load);
+    }
+  }
+  const model::Table* table = machine.table();
+  loader->partition = address_.partition;
+  loader->space = state_.space;
+  loader->table = state_.table;
+  loader->tombstones = table == nullptr || table->replication || table->index_of;
+  loader->mailbox = mailbox_;
+  loader->load_rest = [this](RowLoader::Loads rest) { load_rest(std::move(rest)); };
+  timer_.set_loading(true);
+  if (TurnPass* pass = TurnPass::current())
+    (void)pass->try_here(services_.readers, [&loader, &loads] { loader->run(loads, RowLoader::Place::kInTurn); }, loads.size());
+  if (!loads.empty()) loader->submit(std::move(loads), RowLoader::Place::kReader);
+}
+
+// Leaves out the rows of commands that have been refused meanwhile.
+void ReplicaDriver::load_rest(std::vector<cluster::RowLoad> loads) {
+  const cluster::Overlay& overlay = static_cast<const cluster::ItemMachine&>(replica_->machine()).overlay();
+  std::erase_if(loads, [&](const cluster::RowLoad& load) { return !overlay.expects(load.key, load.load); });
+  if (!loads.empty()) load(std::move(loads));
+}
+
+void ReplicaDriver::load(cluster::RequestLoad load) {
+  auto wanted = std::make_shared<const cluster::RequestLoad>(std::move(load));
+  const bool accepted = services_.readers.try_submit(
+      [this, wanted, mailbox = mailbox_, &items = services_.store.items(), partition = address_.partition, space = state_.space,
+       &readers = services_.readers, table = state_.table] {
+        StoreView view(items, partition, space);
+        view.yield_to(readers, table);
+        auto found = std::make_shared<std::optional<api::Result<api::Answer>>>(
+            cluster::find_answer(*wanted, [&view](model::RowKind kind, const std::string& key) { return view.row(kind, key); }));
+        mailbox->push(
+            Run{[this, wanted, found] { replica_->request_loaded(wanted->load, std::move(*found), wall_clock_micros()); }});
+      },
+      {model::WorkClass::kItem, state_.table.value});
+  if (accepted) return;
+  const api::Error error = shed_work(services_.readers, {}, model::ShedReason::kOverloaded);
+  replica_->request_loaded(wanted->load, api::Failure(error), wall_clock_micros());
+}
+
+void ReplicaDriver::start_read(cluster::Token token) {
+  auto client = clients_.extract(token);
+  if (failed_) return;  // answered when this replica failed
+  STATOR_ASSERT(!client.empty(), "a token names a waiting client");
+  auto& read = std::get<ReadCall>(client.mapped());
+  read.ticket.enter(model::RequestPhase::kQueue, timer_.now());
+  if (TurnPass* pass = TurnPass::current(); pass && address_.partition) return pass->read(services_.readers, std::move(read));
+  submit_read(services_.readers, std::move(read));
+}
+
+// --- waits for the node's memory, before writes are evaluated and before the log is read
+
+// A replica that holds next to nothing may always evaluate small items, so large writes to other tables do not hold it up.
+bool ReplicaDriver::has_memory_for(const ReplicaInput& input, uint64_t reserved_until) {
+  if (!memory_ || !replica_->serving()) return true;
+  const uint64_t held = memory_->count_writes();
+  if (memory_->has_half_of_writes()) return false;
+  return !services_.memory->writes->budget().is_full() || held < reserved_until || (held == 0 && !is_long_input(input));
+}
+
+bool ReplicaDriver::defer(ReplicaInput& input) {
+  auto* write = std::get_if<WriteCall>(&input);
+  if (write == nullptr && !std::holds_alternative<RowsLoaded>(input)) return false;
+  if (deferred_.empty() && has_memory_for(input)) return false;
+  if (write != nullptr && !deferred_.empty() && timer_.now() - deferred_.front().second > kWriteWaitMax) {
+    write->done(api::Failure(shed_work(services_.readers, write->ticket, model::ShedReason::kOverloaded, write->repeated)));
+  } else {
+    deferred_.emplace_back(std::move(input), timer_.now());
+  }
+  return true;
+}
+
+void ReplicaDriver::await_write_memory() {
+  if (std::exchange(awaits_write_memory_, true)) return;
+  services_.memory->writes->reserve(kWriteReservationBytes, [this, mailbox = mailbox_](os::MemoryLeasePtr lease) {
+    mailbox->push(Run{[this, lease = std::move(lease)] {
+      awaits_write_memory_ = false;
+      resume_deferred(true);
+    }});
+  });
+}
+
+// A replica that is `admitted` uses up its reservation even if others have filled the budget again, so each gets its turn.
+void ReplicaDriver::resume_deferred(bool admitted) {
+  const uint64_t now = wall_clock_micros();
+  const uint64_t reserved_until = admitted && memory_ ? memory_->count_writes() + kWriteReservationBytes : 0;
+  for (; !deferred_.empty() && has_memory_for(deferred_.front().first, reserved_until); deferred_.pop_front())
+    std::visit([&](auto& kind) { handle(kind, now); }, deferred_.front().first);
+}
+
+void ReplicaDriver::count_memory() {
+  if (failed_) memory_.reset();  // it would never give its part back
+  // A snapshot needs the requests in memory if it cannot bring their blocks, and needs a moment without a new block to begin.
+  if (memory_) memory_->end_turn(!replica_->ships_history() || snapshots_.is_opening_again());
+  if (deferred_.empty()) return;
+  if (has_memory_for(deferred_.front().first)) {
+    mailbox_->push(Run{[this] { resume_deferred(false); }});
+  } else if (memory_ && !memory_->has_half_of_writes()) {  // otherwise its own progress brings the next turn
+    await_write_memory();
+  }
+}
+
+void ReplicaDriver::read_log(const raft::LogRead& read) {
+  if (!memory_) return start_log_read(read, nullptr);
+  services_.memory->catch_up->reserve(kLogReadBytesMax, [this, read, mailbox = mailbox_](os::MemoryLeasePtr lease) {
+    mailbox->push(Run{[this, read, lease = std::move(lease)] { start_log_read(read, lease); }});
+  });
+}
+
+void ReplicaDriver::start_log_read(const raft::LogRead& read, const os::MemoryLeasePtr& lease) {
+  // The log may have been cut while the read waited.
+  if (read.first < replica_->node().first_index()) return mailbox_->push(LogLoaded{read.id, {}});
+  const auto job = [read, lease, mailbox = mailbox_, address = address_, &log = services_.store.log()] {
+    auto entries = log.read(address, read.first, read.last, std::min(read.bytes_max, kLogReadBytesMax));
+    if (!entries.ok()) spdlog::error("the log cannot be read: {}", entries.error().text());
+    mailbox->push(LogLoaded{read.id, entries.ok() ? std::move(*entries) : std::vector<raft::Entry>{}, lease});
+  };
+  // It asks again by itself, because a group of one has no ticks that would.
+  if (!services_.readers.try_submit(job)) mailbox_->push(Run{[this, read, lease] { start_log_read(read, lease); }});
+}
+
+void ReplicaDriver::handle(LogLoaded& loaded, uint64_t /*now*/) {
+  if (memory_ && loaded.memory && !loaded.entries.empty()) {
+    uint64_t bytes = 0;
+    for (const raft::Entry& entry : loaded.entries) bytes += entry.data->size();
+    loaded.memory->resize(bytes);
+    memory_->hold_log_read(std::move(loaded.memory), loaded.entries.back().index);
+  }
+  replica_->log_loaded(loaded.id, std::move(loaded.entries));
 }
 
 }  // namespace stator::actors

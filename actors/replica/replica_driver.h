@@ -163,7 +163,7 @@ class ReplicaDriver {
   void load(cluster::RequestLoad load);
   void read_log(const raft::LogRead& read);
   void start_log_read(const raft::LogRead& read, const os::MemoryLeasePtr& lease);
-  // Takes an input that would evaluate writes, if it has to wait for memory (replica_memory_waits.cpp).
+  // Takes an input that would evaluate writes, if it has to wait for memory.
   bool defer(ReplicaInput& input);
   bool has_memory_for(const ReplicaInput& input, uint64_t reserved_until = 0);
   void resume_deferred(bool admitted);
