@@ -1,10 +1,11 @@
-// Changes by key in LevelDB; its write buffer is all that they take of the memory.
+// Changes by key in LevelDB; its write buffer and its filters are all that they take of the memory.
 #include "archive/moment.h"
 
 #include <optional>
 
 #include "archive/archive_store.h"
 #include "leveldb/db.h"
+#include "leveldb/filter_policy.h"
 #include "model/byte_order.h"
 #include "model/key.h"
 #include "storage/files/status.h"
@@ -13,6 +14,7 @@ namespace stator::archive {
 namespace {
 
 constexpr size_t kScratchMemory = 16 * 1024 * 1024;
+constexpr int kScratchFilterBits = 10;  // for each key
 
 // Before a key in the database: the last change before a window, and the last one in it. A moment has the first kind only.
 constexpr char kBefore = 'b';
@@ -78,6 +80,7 @@ class ChangesByKey {
     options_.create_if_missing = true;
     options_.paranoid_checks = true;  // or a compaction would copy damaged rows under a new checksum
     options_.write_buffer_size = kScratchMemory;
+    options_.filter_policy = filter_.get();  // every item is looked up, and most have no change
     if (scratch.encrypted) key_ = model::MasterKeys::of_bytes(random_key_bytes());
   }
   static leveldb::ReadOptions checked_reads() {
@@ -99,6 +102,7 @@ class ChangesByKey {
 
   const Scratch scratch_;
   std::optional<model::MasterKeys> key_;  // never stored
+  const std::unique_ptr<const leveldb::FilterPolicy> filter_{leveldb::NewBloomFilterPolicy(kScratchFilterBits)};
   leveldb::Options options_;
   std::unique_ptr<leveldb::DB> database_;
   bool empty_ = true;
