@@ -29,7 +29,7 @@
 
 namespace stator::storage {
 
-class RangeRewrite;
+class TableDiscard;
 
 // A partition's rows up to here survive a power loss.
 struct SyncedIndex {
@@ -228,7 +228,7 @@ class ItemStore {
   std::unordered_map<SpaceId, DeletionPosition> deletion_positions_;
   uint64_t deleted_bytes_ = 0;  // of dropped_.front(), since the start of the process
   // The discarding of the table files of dropped_.front(). It begins again if more partitions leave the space meanwhile.
-  std::unique_ptr<RangeRewrite> discard_;
+  std::unique_ptr<TableDiscard> discard_;
   uint32_t discard_scope_ = 0;
   bool has_discarded_ = false;  // a restart that loses this leaves at worst some unused expiry rows
   bool unsynced_ = false;    // by write_mutex_: something was written since the last sync

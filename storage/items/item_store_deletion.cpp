@@ -9,7 +9,7 @@
 #include "model/assert.h"
 #include "model/key.h"
 #include "model/row_range.h"
-#include "storage/engine/range_rewrite.h"
+#include "storage/engine/table_discard.h"
 #include "storage/items/item_store.h"
 #include "storage/files/crc32c.h"
 #include "storage/files/slice.h"
@@ -170,7 +170,7 @@ bool ItemStore::discard_some_tables(const Dropped& dropped, const DeletionStep& 
     for (const model::KeyRange& items : step.unused)
       std::ranges::move(bulk_ranges(dropped.space, items), std::back_inserter(ranges));
     const auto confirm = [this, dropped](std::span<const Engine::Table> tables) { return confirm_unused(dropped, tables); };
-    discard_ = std::make_unique<RangeRewrite>(*engine_, std::move(ranges), confirm);
+    discard_ = std::make_unique<TableDiscard>(*engine_, std::move(ranges), confirm);
   }
   if (discard_->is_running()) discard_->step();
   has_discarded_ = has_discarded_ || discard_->has_discarded();
