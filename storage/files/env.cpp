@@ -161,11 +161,10 @@ struct OpeningTable {
 };
 constinit thread_local OpeningTable t_opening_table;
 
-// A block ends with its type and a checksum of four bytes. If Snappy has compressed it, it begins with its original size.
+// A block that Snappy has compressed begins with its original size.
 uint64_t uncompressed_bytes_of(std::string_view block) {
-  constexpr size_t kTrailerBytes = 5;
   uint64_t bytes = block.size();
-  const bool is_compressed = block.size() > kTrailerBytes && block[block.size() - kTrailerBytes] == 1;
+  const bool is_compressed = block.size() > kBlockTrailerBytes && block[block.size() - kBlockTrailerBytes] == 1;
   return is_compressed && take_varint(block, bytes) ? bytes : block.size();
 }
 
@@ -373,13 +372,16 @@ bool DatabaseEnv::is_being_written(const std::string& name) const {
 void DatabaseEnv::discard_table(const std::string& name, uint64_t bytes) {
   std::unique_lock lock(latch_mutex_);
   discarded_.emplace(name, bytes);
+  has_discarded_ = true;
   lock.unlock();
   if (files_.FileExists(name)) return;
   lock.lock();
   discarded_.erase(name);  // A compaction has removed it since it was listed.
+  has_discarded_ = !discarded_.empty();
 }
 
 std::optional<uint64_t> DatabaseEnv::discarded_bytes(const std::string& name) const {
+  if (!has_discarded_) return std::nullopt;  // Compactions ask for each block.
   const std::lock_guard lock(latch_mutex_);
   const auto found = discarded_.find(name);
   return found == discarded_.end() ? std::nullopt : std::optional(found->second);
@@ -455,6 +457,7 @@ leveldb::Status DatabaseEnv::RemoveFile(const std::string& name) {
   const leveldb::Status status = files_.RemoveFile(name);
   const std::lock_guard lock(latch_mutex_);
   discarded_.erase(name);
+  has_discarded_ = !discarded_.empty();
   return status;
 }
 

@@ -175,6 +175,7 @@ class DatabaseEnv : public leveldb::EnvWrapper {
   leveldb::Status latched_;             // by latch_mutex_
   std::multiset<std::string> writing_;  // by latch_mutex_: names
   std::map<std::string, uint64_t> discarded_;  // by latch_mutex_
+  std::atomic<bool> has_discarded_{false};     // !discarded_.empty(), for reads that take no lock
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;

@@ -30,7 +30,6 @@ namespace stator::storage {
 namespace {
 
 constexpr size_t kTableFooterBytes = 48;
-constexpr size_t kBlockTrailerBytes = 5;
 
 bool is_footer(std::string_view bytes, uint64_t offset) {
   if (bytes.size() != kTableFooterBytes || !bytes.ends_with(kTableMagic)) return false;

@@ -13,6 +13,8 @@
 
 namespace stator::storage {
 
+inline constexpr size_t kBlockTrailerBytes = 5;  // A block ends with its type and a checksum of four bytes.
+
 // Keys whose newest values may have been in a damaged part of `file`. The database may return older ones for them, or none.
 struct LostRange {
   std::string file;
