@@ -2,6 +2,7 @@
 #include "storage/engine/range_rewrite.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
@@ -102,6 +103,7 @@ RangeRewrite::Progress RangeRewrite::divide_some() {
     undivided_.pop_back();
     const uint64_t bytes = engine_.stripe(piece.stripe).approximate_bytes(piece.keys.from, piece.keys.to);
     if (bytes == 0) continue;
+    if (piece.bytes_max == 0 && bytes > kPiecesOfSmallRange * kPieceBytesMax && divide_at_tables(piece)) continue;
     if (piece.bytes_max == 0) piece.bytes_max = std::clamp(bytes / kPiecesOfSmallRange, kPieceBytesMin, kPieceBytesMax);
     const std::string middle = middle_of(piece.keys.from, piece.keys.to);
     const size_t key_bytes_max = bytes <= kPieceBytesMax ? kSmallPieceKeyBytesMax : kPieceKeyBytesMax;
@@ -116,6 +118,33 @@ RangeRewrite::Progress RangeRewrite::divide_some() {
   if (probes_.empty()) return Progress::kDone;
   phase_ = Phase::kProbe;
   return probes_.cover(stripes()) ? Progress::kMore : Progress::kFailed;
+}
+
+// No table begins within such a piece, so it has at most one table of each level. Halving it gives each table a probe in its
+// middle too. The two ends of the range are still divided by size. Returns false if too few tables begin in the range.
+bool RangeRewrite::divide_at_tables(const Undivided& range) {
+  if (std::exchange(listed_stripe_, range.stripe) != range.stripe) {
+    table_starts_.clear();
+    auto tables = engine_.stripe(range.stripe).tables();
+    if (!tables) return false;  // The scrubber reports a damaged MANIFEST.
+    for (Engine::Table& table : *tables) table_starts_.push_back(std::move(table.first));
+    std::ranges::sort(table_starts_);
+    table_starts_.erase(std::ranges::unique(table_starts_).begin(), table_starts_.end());
+  }
+  const auto first = std::ranges::upper_bound(table_starts_, range.keys.from);
+  const auto end = std::ranges::lower_bound(table_starts_, range.keys.to);
+  if (end - first < 2) return false;
+  const auto last = std::prev(end);
+  // Pieces are probed from the last one added, and so in the order of their keys.
+  for (auto start = last; start != first; --start) {
+    const std::string& previous = *std::prev(start);
+    const std::string middle = middle_of(previous, *start);
+    probes_.add({.stripe = range.stripe, .keys = {middle, *start}, .required = true});
+    probes_.add({.stripe = range.stripe, .keys = {previous, middle}, .required = true});
+  }
+  undivided_.push_back({range.stripe, {range.keys.from, *first}, kPieceBytesMax});
+  undivided_.push_back({range.stripe, {*last, range.keys.to}, kPieceBytesMax});
+  return true;
 }
 
 RangeRewrite::Progress RangeRewrite::probe() {

@@ -1,6 +1,7 @@
 // RangeRewrite: makes LevelDB compact ranges of keys down to its last level, which drops their deleted rows.
 //
-// The ranges are divided into pieces that are smaller than a table, and each piece gets probes (compaction_probes.h).
+// The ranges are divided into pieces that are smaller than a table, and each piece gets probes (compaction_probes.h). LevelDB
+// visits all its files to measure a piece, so only small ranges are divided by size, and large ones where their tables begin.
 #pragma once
 
 #include <cstddef>
@@ -48,6 +49,7 @@ class RangeRewrite {
   Progress advance();
   Progress flush();
   Progress divide_some();
+  bool divide_at_tables(const Undivided& range);
   Progress probe();
 
   StripedEngine& engine_;
@@ -58,6 +60,8 @@ class RangeRewrite {
   Phase phase_ = Phase::kFlush;
   bool lacks_room_ = false;
   std::vector<Undivided> undivided_;
+  std::optional<size_t> listed_stripe_;
+  std::vector<std::string> table_starts_;  // the first keys of that stripe's tables, in order and distinct
   CompactionProbes probes_;
 };
 

@@ -129,6 +129,35 @@ TEST_F(CompactorTest, ARewriteNeedsRoomForWhatItMayCopy) {
   EXPECT_FALSE(waits(8, RangeRewrite::Deleted::kSome));
 }
 
+// So much in one stripe is divided where its tables begin.
+TEST_F(CompactorTest, ARewriteOfALargeRangeFreesWhatWasDeletedInEachTable) {
+  constexpr int kLargeRows = 8000;
+  reopen(256 << 20);
+  const SpaceId space = *items_->allocate_space();
+  const auto write = [&](uint64_t index, const auto& value_of) {
+    ApplyBatch batch{state_of(address(1, 1), space, index), {}, {}, {}};
+    for (int i = 0; i < kLargeRows; ++i) value_of(i, "k" + std::to_string(i), batch.rows);
+    ASSERT_OK(items_->apply(std::span(&batch, 1)));
+    ASSERT_OK(items_->write_back());
+    ASSERT_OK(items_->flush());
+  };
+  const auto rewrite = [&] {
+    RangeRewrite work(items_->engine(), {{space_prefix(space), space_prefix(SpaceId(space.value + 1))}});
+    RangeRewrite::Progress progress = RangeRewrite::Progress::kMore;
+    while (progress == RangeRewrite::Progress::kMore) progress = work.step();
+    EXPECT_EQ(progress, RangeRewrite::Progress::kDone);
+    return work.bytes();
+  };
+  write(1, [](int, const std::string& key, auto& rows) { rows.push_back({RowKind::kItem, key, std::string(kRowBytes, 'v')}); });
+  const uint64_t full = rewrite();  // which cuts the one flushed table into many
+  ASSERT_GT(full, uint64_t{kLargeRows} * kRowBytes);
+  write(2, [](int i, const std::string& key, auto& rows) {
+    if (i % 4 != 0) rows.push_back({RowKind::kItem, key, std::nullopt});
+  });
+  EXPECT_LT(rewrite(), full * 27 / 100);
+  EXPECT_EQ(rows_in(space), kLargeRows / 4);
+}
+
 TEST_F(CompactorTest, WritesNothingOnAFullDiskAndGoesOnWhenThereIsRoom) {
   reopen(256 << 20);
   fill_with_large_rows(1, 64);
