@@ -1,60 +1,63 @@
 // Chains the streams: bytes, unpacked, decoded.
 #include "archive/import_file.h"
 
-#include <zlib.h>
-
 #include <memory>
-#include <optional>
 #include <utility>
+#include <vector>
+
+#include "model/checksum.h"
 
 namespace stator::archive {
 namespace {
 
-struct FileFingerprint {
-  uint64_t bytes = 0;
-  uLong crc = 0;
-  bool operator==(const FileFingerprint&) const = default;
-};
+constexpr size_t kImportBlockBytes = size_t{256} * 1024;
 
-// What one pass has learned about a file, such as its encoding and its columns, holds only for the same bytes.
+// Of each block of a file, and last of the empty one at its end.
+using BlockChecksums = std::vector<uint64_t>;
+
+// What one pass has learned about a file, such as its encoding and its columns, holds only for the same bytes. Each block is
+// compared before it is returned, so no item ever comes from bytes that the file's fingerprint does not describe.
 class UnchangedInput final : public imports::Input {
  public:
-  // `first` is shared by all passes, and is set by the first one that reaches the end.
-  UnchangedInput(std::unique_ptr<imports::Input> input, std::shared_ptr<std::optional<FileFingerprint>> first)
-      : input_(std::move(input)), first_(std::move(first)) {}
+  // `first` is shared by all passes, and is filled by the first one.
+  UnchangedInput(std::unique_ptr<imports::Input> input, std::shared_ptr<BlockChecksums> first)
+      : window_(std::move(input)), first_(std::move(first)) {}
 
   imports::Result<std::string_view> read() override {
-    auto piece = input_->read();
-    if (!piece) return piece;
-    if (!piece->empty()) {
-      seen_ = {seen_.bytes + piece->size(), crc32_z(seen_.crc, reinterpret_cast<const Bytef*>(piece->data()), piece->size())};
-    } else if (!first_->has_value()) {
-      *first_ = seen_;
-    } else if (*first_ != seen_) {
-      return imports::problem(0, std::string(kImportFileChanged));
-    }
-    return piece;
+    window_.consume(std::exchange(returned_, 0));
+    window_.fill(kImportBlockBytes);
+    if (const auto& failure = window_.failure()) return model::Failure(*failure);
+    const std::string_view block = window_.text().substr(0, kImportBlockBytes);
+    const uint64_t checksum = model::checksum_of({block});
+    if (blocks_ == first_->size()) first_->push_back(checksum);
+    if ((*first_)[blocks_] != checksum) return imports::problem(0, std::string(kImportFileChanged));
+    if (!block.empty()) ++blocks_;
+    returned_ = block.size();
+    return block;
   }
 
  private:
-  const std::unique_ptr<imports::Input> input_;
-  const std::shared_ptr<std::optional<FileFingerprint>> first_;
-  FileFingerprint seen_;
+  imports::TextWindow window_;
+  const std::shared_ptr<BlockChecksums> first_;
+  size_t blocks_ = 0;
+  size_t returned_ = 0;
 };
 
 }  // namespace
 
 imports::Result<ImportFile> open_import_file(imports::OpenInput bytes, const UnpackOptions& options,
                                              const std::string& encoding) {
-  bytes = [open = std::move(bytes), first = std::make_shared<std::optional<FileFingerprint>>()] {
-    return std::make_unique<UnchangedInput>(open(), first);
-  };
+  const auto first = std::make_shared<BlockChecksums>();
+  bytes = [open = std::move(bytes), first] { return std::make_unique<UnchangedInput>(open(), first); };
   auto found = imports::find_encoding(*unpacked(bytes(), options), encoding);
   if (!found) return model::Failure(std::move(found).error());
+  std::string checksums;
+  for (const uint64_t checksum : *first) checksums += std::to_string(checksum) + " ";
+  std::string fingerprint = std::to_string(model::checksum_of({checksums}));
   auto text = [bytes = std::move(bytes), options, name = found->name] {
     return imports::decoded(unpacked(bytes(), options), name);
   };
-  return ImportFile{std::move(text), std::move(*found)};
+  return ImportFile{std::move(text), std::move(*found), std::move(fingerprint)};
 }
 
 }  // namespace stator::archive

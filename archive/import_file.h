@@ -16,6 +16,7 @@ inline constexpr std::string_view kImportFileChanged = "the file has changed whi
 struct ImportFile {
   imports::OpenInput text;
   imports::FoundEncoding encoding;
+  std::string fingerprint;  // of the bytes: their number and their checksum
 };
 
 // Reads `bytes` once, so that damage and the encoding are known before the first item is. `encoding`: empty: found.

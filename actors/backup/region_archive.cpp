@@ -22,7 +22,7 @@ using ArchiveReadOutcome = schemas::RegionArchiveAnswer::Outcome;
 constexpr size_t kArchivePieceBytes = size_t{128} * 1024;
 constexpr uint64_t kRemoteObjectBytesMax = uint64_t{256} << 20U;
 constexpr std::chrono::seconds kArchiveReadTimeout{30};
-// A failed restore starts again from an empty table, so single calls are repeated for about half a minute.
+// A failed restore repeats some of its work, so single calls are repeated for about half a minute.
 constexpr std::chrono::milliseconds kArchiveReadPause{250};
 constexpr int kArchiveReadPausesMax = 120;
 

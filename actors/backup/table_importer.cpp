@@ -1,5 +1,8 @@
 // Files of any format that ImportTable takes, item by item. They are streamed from the bucket, once for their checksum and
 // encoding and once for their items: nothing of them is on this node's disk, where data may have to be encrypted.
+//
+// An attempt that continues another one reads all files again, and the filler skips the items that are stored. So the counts and
+// the report of errors need not be saved.
 #include "actors/backup/table_importer.h"
 
 #include <spdlog/spdlog.h>
@@ -94,6 +97,7 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
   const auto file = archive::open_import_file([&] { return archive::object_input(bucket, key_, bucket_error); },
                                               {.any_window = false, .cancelled = [this] { return client_.stopping(); }});
   if (!file) return failed(file.error());
+  if (auto added = filler_.add_source(file->fingerprint + " " + key_); !added) return added;
   if (file->encoding.bytes == 0) return {};  // as jobs that write many files leave one when they are done
   if (const auto& doubt = file->encoding.doubt) {
     if (file->encoding.implausible) return refuse_file(doubt->to_string() + ". Save the file as UTF-8");
@@ -191,6 +195,8 @@ ArchiveResult<void> TableImporter::run(const std::function<bool()>& has_archive)
     return failed;
   }
   const auto keeps_table = [&] { return outcome.failure_code != api::kNoRoomFailureCode; };
+  // The table may have items from beyond the place where this attempt has failed, which the counts would lack.
+  if (!done && keeps_table() && filler_.has_resumed()) return archive_failure(filler_.give_up(outcome.failure_message).error);
   if (auto whole = keeps_table() ? filler_.finish() : ArchiveResult<void>(); !whole.ok()) {
     // A table that stays needs its indexes, so no other error ends the import here.
     if (!whole.error().full || !fail_or_wait(whole.error(), ErrorPlace::kCluster).ok()) return whole;

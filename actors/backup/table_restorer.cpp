@@ -18,6 +18,27 @@ api::ArchiveNews restore_news(api::ArchiveStep step, const model::Table& table, 
   return news;
 }
 
+// The same moment may later be read from a newer copy of the items, in which they have other positions.
+std::string identity_of(const archive::Snapshot& snapshot) {
+  std::string identity = std::to_string(snapshot.time.micros);
+  for (const auto* objects : {&snapshot.base.objects, &snapshot.changes}) {
+    for (const archive::ObjectInfo& object : *objects) identity += " " + object.name + " " + std::to_string(object.checksum);
+  }
+  return identity;
+}
+
+// Removes the objects that have only the base's first `items` items, and returns how many those are. The filler's count can be
+// used for this, since deleted items only make it smaller. Changes of the removed items are then loaded again, as new items.
+uint64_t drop_loaded_objects(archive::Base& base, uint64_t items) {
+  uint64_t dropped = 0;
+  auto object = base.objects.begin();
+  for (; object != base.objects.end() && object->count != 0 && dropped + object->count <= items; ++object)
+    dropped += object->count;
+  base.objects.erase(base.objects.begin(), object);
+  base.items -= dropped;
+  return dropped;
+}
+
 }  // namespace
 
 ArchiveResult<void> fail_restore(ArchiveClient& client, const model::Table& table, uint32_t attempt, const std::string& reason) {
@@ -39,13 +60,16 @@ ArchiveResult<bool> TableRestorer::load_from(const archive::ObjectStore& store, 
                                              model::Stamp time, const std::optional<archive::OwnClock>& clock) {
   if (!place.ok()) return ArchiveFailure(place.error());
   // This comes first, so that an archive that cannot be reached leaves the table empty.
-  const auto snapshot = open_restore(store, *place, time, clock);
+  auto snapshot = open_restore(store, *place, time, clock);
   if (!snapshot.ok()) return ArchiveFailure(snapshot.error());
   for (const auto* objects : {&snapshot->base.objects, &snapshot->changes}) {
     for (const archive::ObjectInfo& object : *objects) archived_bytes_ += object.bytes;
   }
   if (auto begun = filler_.begin(failures_ != 0); !begun.ok() || !*begun) return begun;
-  ArchiveClient::set_progress(0, snapshot->base.items);
+  if (auto added = filler_.add_source(identity_of(*snapshot)); !added) return archive_failure(added.error());
+  const uint64_t loaded = drop_loaded_objects(snapshot->base, filler_.stored());
+  filler_.continue_after(loaded);
+  ArchiveClient::set_progress(loaded, loaded + snapshot->base.items);
   archive::Scratch scratch = client_.services().scratch;
   scratch.folder += "/" + table_.uuid;
   const auto done =

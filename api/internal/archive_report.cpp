@@ -12,6 +12,7 @@
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/export_record.h"
 #include "api/operations/shared/import_record.h"
+#include "api/operations/shared/load_state.h"
 #include "api/operations/shared/stop_archiving.h"
 #include "model/clock_runs.h"
 
@@ -87,7 +88,48 @@ Evaluation move_restore(const TableView& tables, const ArchiveNews& news, model:
     change.kind = TableChange::Kind::kDelete;
     note_restore_failure(tables, table->name, news.source.empty() ? "see the server's log" : news.source, now, effects);
   }
+  forget_load_checkpoint(tables, table->id, effects);
   effects.tables.push_back(std::move(change));
+  return effects;
+}
+
+// Null unless the sender's attempt is the newest one.
+const model::Table* find_loaded_table(const TableView& tables, const ArchiveNews& news) {
+  const model::Table* table = tables.find(news.name);
+  return table && table->id.value == news.token && table->restore && table->restore->attempt == news.attempt ? table : nullptr;
+}
+
+Evaluation move_load(const TableView& tables, const ArchiveNews& news, model::Stamp now) {
+  const model::Table* table = find_loaded_table(tables, news);
+  if (table == nullptr) return report_ignored();
+  if (find_load_checkpoint(tables, table->id) == news.source) return Answer(attempt_answer(news.attempt));
+  Effects effects;
+  effects.answer = attempt_answer(news.attempt);
+  if (news.source.empty()) {
+    forget_load_checkpoint(tables, table->id, effects);
+  } else {
+    note_load_checkpoint(tables, table->id, news.source, now, effects);
+  }
+  return effects;
+}
+
+// The checkpoint is read in the step that deposes the earlier attempt, so that attempt cannot store a later one.
+Evaluation resume_load(const TableView& tables, const ArchiveNews& news) {
+  const model::Table* table = find_loaded_table(tables, news);
+  const std::string checkpoint = table ? find_load_checkpoint(tables, table->id) : "";
+  if (checkpoint.empty()) return report_ignored();
+  const auto answer = [&](uint32_t attempt) {
+    StaticAnswer text;
+    json::Writer(text.json).begin_object().key("Attempt").integer(attempt).key("Checkpoint").string(checkpoint).end_object();
+    return text;
+  };
+  if (!awaits_items(*table)) return Answer(answer(news.attempt));  // no sender is left to depose
+  if (!is_being_loaded(*table->restore)) return report_ignored();
+  const uint32_t attempt = load_attempt(load_restarts(*table->restore) + 1, LoadPhase::kResumed);
+  Effects effects;
+  effects.answer = answer(attempt);
+  effects.tables.push_back({TableChange::Kind::kUpdate, *table});
+  effects.tables.back().table.restore->attempt = attempt;
   return effects;
 }
 
@@ -132,6 +174,7 @@ Evaluation end_import(const TableView& tables, const ArchiveNews& news, model::S
   effects.tables.back().table.restore.reset();
   effects.tables.back().table.status = model::TableStatus::kActive;
   effects.documents.push_back(put_import(*record));
+  forget_load_checkpoint(tables, table->id, effects);
   return effects;
 }
 
@@ -210,6 +253,10 @@ Evaluation evaluate_report(const TableView& tables, const Request& request, mode
       return move_backup(tables, news);
     case ArchiveStep::kJobWaits:
       return note_job_wait(tables, news, stamp);
+    case ArchiveStep::kLoadMoved:
+      return move_load(tables, news, stamp);
+    case ArchiveStep::kLoadResumed:
+      return resume_load(tables, news);
     case ArchiveStep::kBulkMoved:
       return evaluate_bulk_report(tables, news, stamp);
     case ArchiveStep::kExportChecked:

@@ -43,6 +43,9 @@ enum class ArchiveStep : uint8_t {
   kBulkMoved,        // name: a bulk put's id; source: its next step (bulk_report.h)
   kFlushWanted,      // a node stops, and waits until all timelines reach `time`
   kJobWaits,         // name: the job's, as in /jobs; source: the reason, or empty if it goes on
+  // name: a table's; token: its id; attempt: at filling it. The answer has "Attempt" unless the step is refused.
+  kLoadMoved,    // source: its checkpoint, or empty if the load cannot be resumed
+  kLoadResumed,  // begins the next attempt if there is a checkpoint, which the answer has as "Checkpoint"
 };
 
 // "Verdict" in the answer to a claim, or to the end of a timeline.

@@ -115,17 +115,37 @@ bool has_utf8_only(const model::AttributeMap& map) {
                              [](const auto& one) { return simdjson::validate_utf8(one.first) && has_utf8_only(one.second); });
 }
 
+bool is_resumed_load(const LoadRowsRequest& request) { return request.from_client && request.read != model::Stamp{}; }
+
+Failure load_has_ended(const model::Table& table) {
+  return resource_in_use("Table " + table.name + " does not take the rows of this load: the load has ended, or was begun again");
+}
+
+Result<void> check_resumed_load_target(const model::Table& table, const LoadRowsRequest& request) {
+  constexpr uint32_t kRetryMilliseconds = 20;
+  const uint64_t attempt = request.read.micros;
+  if (table.id != request.table || !table.restore || table.restore->attempt > attempt) return load_has_ended(table);
+  if (table.restore->attempt == attempt) return {};
+  return service_unavailable("The partition does not know yet that the load was resumed", kRetryMilliseconds);
+}
+
 Result<void> check_load_target(const model::Table& table, const LoadRowsRequest& request) {
+  if (is_resumed_load(request)) return check_resumed_load_target(table, request);
   const bool loading = table.restore && load_phase(*table.restore) <= LoadPhase::kLoading;
   const bool open = table.index_of ? !request.from_client : loading && is_loaded_by_client(table) == request.from_client;
   const bool owned = request.owner.empty() || (table.restore && table.restore->backup == request.owner);
   if (open && owned && table.id == request.table) return {};
-  return resource_in_use("Table " + table.name + " does not take the rows of this load: the load has ended, or was begun again");
+  return load_has_ended(table);
 }
 
 }  // namespace
 
 size_t logged_bytes(const LoadRow& row) { return row.key.size() + model::item_payload_bytes(*row.item) + kLoadRowFraming; }
+
+void mark_as_resumed(LoadRowsRequest& request, uint32_t attempt) {
+  request.from_client = true;
+  request.read = model::Stamp{attempt};
+}
 
 void LoadBatch::add(LoadRow row) {
   bytes_ += logged_bytes(row);
@@ -172,7 +192,7 @@ Result<std::shared_ptr<Request>> LoadRows::read(const json::Value& body) const {
 Result<std::string> LoadRows::key(const model::Table& table, const Request& request) const {
   const auto& load = static_cast<const LoadRowsRequest&>(request);
   if (auto open = check_load_target(table, load); !open) return Failure(std::move(open).error());
-  if (!load.from_client) return load.rows.front().key;  // a node made the keys from these items
+  if (!load.from_client || is_resumed_load(load)) return load.rows.front().key;  // a node made the keys from these items
   for (const LoadRow& row : load.rows) {
     const auto key = model::item_key(table.key, *row.item);
     if (!key || *key != row.key) return damaged_rows("a key is not that of its item");

@@ -73,14 +73,17 @@ Evaluation evaluate_load_step(const TableView& tables, const Request& request, m
   const model::Restore& restore = *found->restore;
   const bool restarts = asked.step == LoadStep::kRestart || asked.step == LoadStep::kRetry;
   const bool claims = asked.step == LoadStep::kClaim;
-  if (!restarts && load_phase(restore) != (claims ? LoadPhase::kEmpty : LoadPhase::kLoading)) return Answer(StaticAnswer{"{}"});
+  if (!restarts && !(claims ? load_phase(restore) == LoadPhase::kEmpty : is_being_loaded(restore)))
+    return Answer(StaticAnswer{"{}"});
   const LoadPhase phase = restarts ? LoadPhase::kEmpty : claims ? LoadPhase::kLoading : LoadPhase::kLoaded;
   const bool failed = asked.step == LoadStep::kRetry && load_failures(restore) < kLoadFailuresMax;
   const uint32_t count = load_restarts(restore) + (failed ? kFailedLoad : restarts ? 1 : 0);
   model::Table table = *found;
   enter_load_phase(table, restore, count, phase);
-  return load_effects(restarts ? TableChange::Kind::kCreate : TableChange::Kind::kUpdate, std::move(table),
-                      R"({"Attempt":)" + std::to_string(load_attempt(count, phase)) + "}");
+  Effects effects = load_effects(restarts ? TableChange::Kind::kCreate : TableChange::Kind::kUpdate, std::move(table),
+                                 R"({"Attempt":)" + std::to_string(load_attempt(count, phase)) + "}");
+  if (restarts) forget_load_checkpoint(tables, found->id, effects);
+  return effects;
 }
 
 Evaluation evaluate_end_load(const TableView& tables, const Request& request, model::Stamp /*now*/) {

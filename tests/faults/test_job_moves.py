@@ -22,7 +22,7 @@ KINDS = {
 }
 CASES = [("restore", "stays"), ("export", "stays")]
 LONG_CASES = [("import_table", "stays"), ("backup", "stays"), ("restore", "dies"), ("restore", "leaves")]
-REPEATED_WORK = "starts again from an empty table|was backed up|was exported"
+REPEATED_WORK = "was interrupted, and|was backed up|was exported"
 
 
 def jobs_of(cluster, node, kind):

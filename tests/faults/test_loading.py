@@ -332,7 +332,7 @@ def bucket(files, held, released):
             store.shutdown()
 
 
-def test_an_interrupted_load_starts_again_from_an_empty_table(own_server, tmp_path):
+def test_an_interrupted_load_whose_source_has_changed_starts_again_from_an_empty_table(own_server, tmp_path):
     """An import shows it best, because its second attempt can be given other items. Restores take the same steps."""
     files = {"a.csv": "pk,day\n" + "".join(f"old{number},monday\n" for number in range(20_000)), "b.csv": None}
     held = threading.Event()

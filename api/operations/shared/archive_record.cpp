@@ -52,6 +52,8 @@ std::string stored_job_reason(const TableView& tables, const std::string& name) 
   return json::decode(tables.document(restore_failure_id(name)), restore_failure_fields).value_or(RestoreFailure{}).reason;
 }
 
+std::string load_checkpoint_name(model::TableId table) { return "~load/" + std::to_string(table.value); }
+
 }  // namespace
 
 bool is_backup_id(std::string_view name) { return name != kArchiveRecordName && !name.starts_with(kRestoreFailurePrefix); }
@@ -114,6 +116,19 @@ void note_wait_reason(const TableView& tables, const std::string& job, std::stri
 
 std::string find_wait_reason(const TableView& tables, const std::string& job) {
   return stored_job_reason(tables, "~wait/" + job);
+}
+
+void note_load_checkpoint(const TableView& tables, model::TableId table, std::string_view checkpoint, model::Stamp now,
+                          Effects& effects) {
+  note_restore_failure(tables, load_checkpoint_name(table), checkpoint, now, effects);
+}
+
+void forget_load_checkpoint(const TableView& tables, model::TableId table, Effects& effects) {
+  forget_restore_failure(tables, load_checkpoint_name(table), effects);
+}
+
+std::string find_load_checkpoint(const TableView& tables, model::TableId table) {
+  return stored_job_reason(tables, load_checkpoint_name(table));
 }
 
 std::string with_wait_reason(const TableView& tables, const std::string& job, std::string response) {

@@ -55,4 +55,12 @@ std::string find_wait_reason(const TableView& tables, const std::string& job);
 // field.
 std::string with_wait_reason(const TableView& tables, const std::string& job, std::string response);
 
+// How far the job that loads a table has come, as text that only the job reads (actors/backup/table_filler.h). It is kept like
+// the reasons above, so it may vanish. The load then starts again after an interruption.
+void note_load_checkpoint(const TableView& tables, model::TableId table, std::string_view checkpoint, model::Stamp now,
+                          Effects& effects);
+void forget_load_checkpoint(const TableView& tables, model::TableId table, Effects& effects);
+// Empty if there is none.
+std::string find_load_checkpoint(const TableView& tables, model::TableId table);
+
 }  // namespace stator::api

@@ -4,9 +4,12 @@
 //     ▲                 │
 //     └───── restart ───┘   replaces the table by an empty one with another id
 //
-// The state is kept in Restore::attempt: the phase in the low 16 bits, then 12 bits that count restarts, and 4 that count those
-// after a failure instead. Earlier releases add one to that number whenever they begin to fill the table, which never gives
-// kEmpty or kLoaded.
+// A job that continues an interrupted load moves it from loading to resumed, which differs only in whose rows the table takes.
+// Earlier releases load no rows in that phase, and restart it.
+//
+// The state is kept in Restore::attempt: the phase in the low 16 bits, then 12 bits that count restarts and resumptions, and 4
+// that count restarts after a failure instead. Earlier releases add one to that number whenever they begin to fill the table,
+// which never gives kEmpty, kResumed or kLoaded.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +22,7 @@
 namespace stator::api {
 
 // Stored; never reuse a number. Other values mean that an earlier release has written to the table.
-enum class LoadPhase : uint16_t { kEmpty = 0, kLoading = 1, kLoaded = 0x8000 };
+enum class LoadPhase : uint16_t { kEmpty = 0, kLoading = 1, kResumed = 0x4000, kLoaded = 0x8000 };
 
 inline constexpr unsigned kLoadPhaseBits = 16;
 
@@ -31,6 +34,10 @@ inline constexpr uint32_t kLoadFailuresMax = 14;
 inline uint32_t load_failures(const model::Restore& restore) { return load_restarts(restore) / kFailedLoad; }
 inline uint32_t load_attempt(uint32_t restarts, LoadPhase phase) {
   return restarts << kLoadPhaseBits | static_cast<uint32_t>(phase);
+}
+
+inline bool is_being_loaded(const model::Restore& restore) {
+  return load_phase(restore) == LoadPhase::kLoading || load_phase(restore) == LoadPhase::kResumed;
 }
 
 // Loaded rows leave no marks for global indexes, so these must not be built yet.

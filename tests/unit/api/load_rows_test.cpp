@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/internal/archive_report.h"
 #include "api/internal/load_steps.h"
 #include "api/json_forms/json_forms.h"
 #include "api/operations/shared/load_state.h"
@@ -76,6 +77,47 @@ TEST_F(LoadRowsTest, AClientReachesOnlyItsOwnUnfinishedLoad) {
     change(table = loading);
     EXPECT_NE(refusal(*request).find("does not take the rows"), std::string::npos);
   }
+}
+
+TEST_F(LoadRowsTest, AResumedLoadTakesRowsAndCheckpointsFromItsNewestAttemptOnly) {
+  const uint32_t first = load_attempt(0, LoadPhase::kLoading);
+  const uint32_t second = load_attempt(1, LoadPhase::kResumed);
+  const uint32_t third = load_attempt(2, LoadPhase::kResumed);
+  table.restore = model::Restore{"a job's backup", "source", {}, {}, first};
+  Harness harness;
+  const auto report = [&](ArchiveStep step, uint32_t attempt, const std::string& checkpoint = {}) {
+    harness.tables.apply(TableChange{TableChange::Kind::kUpdate, table});
+    const TypedCall call = archive_report_call(
+        {.step = step, .name = table.name, .source = checkpoint, .attempt = attempt, .token = table.id.value});
+    const Evaluation evaluation = kArchiveReport.evaluate(harness.tables, *call.request, harness.now);
+    const auto* effects = std::get_if<Effects>(&evaluation);
+    if (effects == nullptr) return std::get<StaticAnswer>(std::get<Answer>(evaluation)).json;
+    for (const model::DocumentChange& change : effects->documents) harness.tables.apply(change);
+    if (!effects->tables.empty()) table = effects->tables.front().table;
+    return std::get<StaticAnswer>(effects->answer).json;
+  };
+  const auto error_for_rows = [&](uint32_t attempt) {
+    const auto request = batch_of({row(1)});
+    if (attempt != first) mark_as_resumed(*request, attempt);
+    const Evaluation evaluation = evaluate_load(table, items, *request, 1);
+    const auto* error = std::get_if<Error>(&evaluation);
+    return error != nullptr ? std::optional(error->code) : std::nullopt;
+  };
+  EXPECT_EQ(report(ArchiveStep::kLoadResumed, first), "{}");
+  EXPECT_EQ(read_attempt(report(ArchiveStep::kLoadMoved, first, "early")), first);
+  EXPECT_EQ(error_for_rows(second), ErrorCode::kServiceUnavailable);
+
+  EXPECT_EQ(read_attempt(report(ArchiveStep::kLoadResumed, first)), second);
+  EXPECT_EQ(error_for_rows(first), ErrorCode::kResourceInUse);
+  EXPECT_EQ(error_for_rows(second), std::nullopt);
+  EXPECT_EQ(report(ArchiveStep::kLoadMoved, first, "late"), "{}");
+
+  EXPECT_EQ(report(ArchiveStep::kLoadResumed, second), R"({"Attempt":)" + std::to_string(third) + R"(,"Checkpoint":"early"})");
+  EXPECT_EQ(error_for_rows(second), ErrorCode::kResourceInUse);
+  EXPECT_EQ(error_for_rows(third), std::nullopt);
+
+  report(ArchiveStep::kLoadMoved, third);
+  EXPECT_EQ(report(ArchiveStep::kLoadResumed, third), "{}");
 }
 
 TEST_F(LoadRowsTest, OnlyARestartAfterAFailureCountsAsOne) {
