@@ -258,8 +258,13 @@ def test_quickstart_gives_the_options_of_serve_to_one_process(options, command):
     assert subprocess.run(words, capture_output=True, text=True, check=True).stdout.split()[0] == command
 
 
-def test_the_drill_signs_its_requests(own_cluster):
+def test_the_drill_signs_its_requests(own_cluster, tmp_path):
+    """The policy allows only what the drill of earlier releases needed, so it cannot scan."""
     cluster = own_cluster(args=["--auth", "on"])
-    key = json.loads(stator("key", "create", "root", "--output", "json", "--data-dir", cluster.data_dir))
+    key = json.loads(stator("user", "add", "drill", "--output", "json", "--data-dir", cluster.data_dir))
+    actions = [f"dynamodb:{name}" for name in ("CreateTable", "PutItem", "Query", "DeleteTable")]
+    policy = tmp_path / "policy.json"
+    policy.write_text(json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": actions, "Resource": "*"}]}))
+    stator("policy", "put", "drill", "drill", policy, "--data-dir", cluster.data_dir)
     cluster.env = os.environ | {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
     assert "lost: 0" in cluster.run("drill", "leader-kill", "--rounds", 1, "--rate", 20).stdout

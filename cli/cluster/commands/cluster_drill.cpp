@@ -149,12 +149,13 @@ class LeaderKill {
     const std::set<uint64_t> acknowledged = load.acknowledged();
     std::set<uint64_t> lost;
     std::set<uint64_t> stored_anyway;
+    std::set<std::string> unexpected;
     for (const ClusterNode& node : state_.nodes) {
-      const auto found = read_back(table_, node.api_address());
+      const auto found = read_back(table_, load.sent(), node.api_address());
       if (!found) return "node " + std::to_string(node.id) + " cannot be read: " + found.error();
-      std::set_difference(acknowledged.begin(), acknowledged.end(), found->begin(), found->end(),
-                          std::inserter(lost, lost.end()));
-      std::ranges::set_difference(*found, acknowledged, std::inserter(stored_anyway, stored_anyway.end()));
+      std::ranges::set_difference(acknowledged, found->numbers, std::inserter(lost, lost.end()));
+      std::ranges::set_difference(found->numbers, acknowledged, std::inserter(stored_anyway, stored_anyway.end()));
+      unexpected.insert(found->unexpected.begin(), found->unexpected.end());
     }
     std::sort(outages_.begin(), outages_.end());
     std::printf("outage: median %.3f s, longest %.3f s\n", seconds(outages_[outages_.size() / 2]),
@@ -167,7 +168,11 @@ class LeaderKill {
                   failed, load.unreached(), failed - load.unreached(), static_cast<long long>(kDrillTimeout.count()),
                   stored_anyway.size());
     }
+    if (!unexpected.empty()) {
+      std::printf("changed or never written: %zu, such as %.200s\n", unexpected.size(), unexpected.begin()->c_str());
+    }
     if (!lost.empty()) return "acknowledged writes were lost";
+    if (!unexpected.empty()) return "the table has items that the drill did not write: data was damaged, or another client wrote them";
     return std::nullopt;
   }
 

@@ -16,17 +16,37 @@ namespace {
 using api::json::objects_field;
 using api::json::text_field;
 
+constexpr size_t kDrillAttributes = 3;  // pk, sk and body
 
-// "pk":{"S":...},"sk":{"N":...}
-std::string key_of(const DrillTable& table, uint64_t number) {
-  return R"("pk":{"S":")" + table.partition_key + R"("},"sk":{"N":")" + std::to_string(number) + R"("})";
+std::string drill_body(uint64_t number) { return "write " + std::to_string(number); }
+
+std::string drill_item(const DrillTable& table, uint64_t number) {
+  return R"({"pk":{"S":")" + table.partition_key + R"("},"sk":{"N":")" + std::to_string(number) + R"("},"body":{"S":")" +
+         drill_body(number) + R"("}})";
 }
 
-std::optional<uint64_t> number_of(const api::json::Value& item) {
-  const auto attribute = api::json::member(item, "sk");
-  if (!attribute || !attribute->is_object()) return std::nullopt;
-  const auto text = text_field(*attribute, "N");
-  return text ? model::leading_number<uint64_t>(*text) : std::nullopt;
+// Empty if the attribute is absent or of another type.
+std::string drill_attribute(const api::json::Value& item, std::string_view name, std::string_view type) {
+  const auto attribute = api::json::member(item, name);
+  return attribute && attribute->is_object() ? text_field(*attribute, type).value_or("") : "";
+}
+
+model::Result<DrillContents, client::ServiceError> read_drill_pages(Pager pager, const std::string& fields,
+                                                                    const DrillTable& table, uint64_t sent) {
+  DrillContents contents;
+  while (!pager.done()) {
+    const auto page = pager.next(fields);
+    if (!page) return model::Failure(page.error());
+    for (const auto& item : objects_field(*page, "Items")) {
+      const auto number = model::to_number<uint64_t>(drill_attribute(item, "sk", "N"));
+      const bool was_sent = number && *number < sent && drill_attribute(item, "pk", "S") == table.partition_key;
+      const bool is_expected = was_sent && contents.numbers.insert(*number).second &&
+                               drill_attribute(item, "body", "S") == drill_body(*number) &&
+                               api::json::object_of(item).size() == kDrillAttributes;
+      if (!is_expected) contents.unexpected.insert(simdjson::minify(item));
+    }
+  }
+  return contents;
 }
 
 }  // namespace
@@ -60,7 +80,7 @@ void DrillLoad::write() {
   while (!stopping_) {
     const uint64_t number = sent_.fetch_add(1, std::memory_order_relaxed);
     std::this_thread::sleep_until(begun_ + interval_ * static_cast<int64_t>(number));
-    const std::string body = R"({"TableName":")" + table_.name + R"(","Item":{)" + key_of(table_, number) + "}}";
+    const std::string body = R"({"TableName":")" + table_.name + R"(","Item":)" + drill_item(table_, number) + "}";
     ServiceClient& client = *clients[number % clients.size()];
     const auto answer = client.call_once("PutItem", body, kDrillTimeout);
     if (!answer && client.last_fault() == net::HttpFault::kUnreachable) ++unreached_;
@@ -94,19 +114,18 @@ DrillLoad::Clock::duration DrillLoad::longest_gap(Clock::time_point since, Clock
   return std::max(longest, until - last);
 }
 
-model::Result<std::set<uint64_t>, std::string> read_back(const DrillTable& table, const LocalAddress& node) {
-  ServiceClient client(drill_server(node), Retries::kNone);
-  const std::string fields = consistent_read_of(table.name) + R"(,"KeyConditionExpression":"pk = :pk",)" +
-                             R"("ExpressionAttributeValues":{":pk":{"S":")" + table.partition_key + R"("}})";
-  std::set<uint64_t> found;
-  for (Pager pager(client, "Query"); !pager.done();) {
-    const auto page = pager.next(fields);
-    if (!page) return model::Failure(error_text(page.error()));
-    for (const auto& item : objects_field(*page, "Items")) {
-      if (const auto number = number_of(item)) found.insert(*number);
-    }
+model::Result<DrillContents, std::string> read_back(const DrillTable& table, uint64_t sent, const LocalAddress& node) {
+  // The drill has only waited for the first partition, so the others may still be changing their leaders.
+  ServiceClient client(drill_server(node), Retries::kAll);
+  std::string fields = consistent_read_of(table.name);
+  auto contents = read_drill_pages(Pager(client, "Scan"), fields, table, sent);
+  if (!contents && contents.error().type == "AccessDeniedException") {
+    // A policy for the drill of earlier releases may allow only Query, which sees all items under the drill's partition key.
+    fields += R"(,"KeyConditionExpression":"pk = :pk","ExpressionAttributeValues":{":pk":{"S":")" + table.partition_key + R"("}})";
+    contents = read_drill_pages(Pager(client, "Query"), fields, table, sent);
   }
-  return found;
+  if (!contents) return model::Failure(error_text(contents.error()));
+  return std::move(*contents);
 }
 
 }  // namespace stator::cli

@@ -61,8 +61,13 @@ class DrillLoad {
   std::multimap<Clock::time_point, uint64_t> acknowledged_;  // by mutex_: when, and which
 };
 
-// The sort keys that a node's strong read finds. The error says why it cannot be read.
-model::Result<std::set<uint64_t>, std::string> read_back(const DrillTable& table, const LocalAddress& node);
+struct DrillContents {
+  std::set<uint64_t> numbers;        // the sort keys of the drill's items, whether or not they have changed
+  std::set<std::string> unexpected;  // as JSON, the items that have changed, were never written, or came twice
+};
+
+// What a node's strong read finds after the writes 0 to `sent` - 1. The error says why it cannot be read.
+model::Result<DrillContents, std::string> read_back(const DrillTable& table, uint64_t sent, const LocalAddress& node);
 
 // A node of the launcher, with the credentials that the AWS SDKs would find.
 Server drill_server(const LocalAddress& node);
