@@ -1,12 +1,15 @@
 """Internal operations travel in their schemas once an upgrade is finalized, and in their JSON forms until then.
 
-STATOR_EARLIER_BINARY may name a build of an earlier release. Without it, this build stands for one by reading only log format 10.
+The upgrade starts from two programs. One is the previous release, which tests/tools/previous_release builds, unless
+STATOR_EARLIER_BINARY names another build. The other is this build, reading only log format 10, so that finalizing changes the format
+even if the previous release already writes the newest.
 """
 
 import itertools
 import os
 import pathlib
 import re
+import subprocess
 
 import pytest
 from harness import kinesis, tables
@@ -17,12 +20,13 @@ from harness.commands import run
 from harness.link_tap import LinkTap
 from harness.owned import ended_after
 from harness.regions import WEST, add_replica, items_of, table_status, wait_until_equal
-from harness.server import BINARY
+from harness.server import BINARY, ROOT
 from harness.sites import ClusterSite
 from harness.waiting import wait_until
 from harness.webhook import Webhook
 
-EARLIER = os.environ.get("STATOR_EARLIER_BINARY", str(BINARY))
+NO_HISTORY = 4  # an exit code of tests/tools/previous_release
+SCHEMA_FORMAT = 11  # the first log format with which internal operations travel in their schemas
 REGISTRY = pathlib.Path(__file__).parents[2] / "api/registry"
 CLIENT_RESPONSES = {"AccessChange", "GetRecords", "GetWholeRecords"}
 # Whether the other operations cross the link depends on who leads what.
@@ -50,6 +54,7 @@ class MixedSite(ClusterSite):
         endpoints = {"STATOR_S3_ENDPOINT": f"file://{folder}", "STATOR_KINESIS_ENDPOINT": self.kinesis.url}
         self.environment = self.tap.environment() | endpoints | kinesis.KEYS
         self.clients = [self.client(number=number) for number in self.nodes.numbers]
+        self.earlier_binary = BINARY  # which then reads only log format 10
         self.written = {}
         self.rounds = itertools.count()
 
@@ -60,8 +65,8 @@ class MixedSite(ClusterSite):
 
     def choose_release(self, *, earlier):
         """For the nodes that start from now on."""
-        self.nodes.binary = EARLIER if earlier else str(BINARY)
-        pretends = earlier and str(BINARY) == EARLIER
+        self.nodes.binary = str(self.earlier_binary if earlier else BINARY)
+        pretends = earlier and self.earlier_binary == BINARY
         for place in self.nodes.places:
             place.environment = self.environment | ({"STATOR_TEST_FORMAT_MAX": "10"} if pretends else {})
 
@@ -186,9 +191,26 @@ def test_a_finalized_cluster_sends_no_internal_operation_as_json(site):
     assert {is_json(query) for query, _ in site.tap.exchanges([site.peer.region_port], REGION_ROWS)} == {False}
 
 
-def test_an_upgrade_with_a_rollback_loses_nothing(site, progress):
+def previous_release():
+    if named := os.environ.get("STATOR_EARLIER_BINARY"):
+        return pathlib.Path(named).absolute()
+    done = subprocess.run([ROOT / "tests/tools/previous_release"], capture_output=True, text=True, check=False)
+    if done.returncode == NO_HISTORY:
+        pytest.skip(done.stderr.strip())
+    assert done.returncode == 0, done.stderr
+    return pathlib.Path(done.stdout.strip())
+
+
+@pytest.mark.timeout(2 * 3600)  # The first run builds the previous release.
+@pytest.mark.parametrize("earlier", ["previous-release", "format-10"])
+def test_an_upgrade_with_a_rollback_loses_nothing(site, progress, earlier):
     """The other region stays on the earlier release."""
+    if earlier == "previous-release":
+        site.earlier_binary = previous_release()
     site.begin(earlier=True)
+    first = site.nodes.says(1)
+    began_in_json = first["active_version"] < SCHEMA_FORMAT
+    progress(f"the upgrade starts from build {first['nodes'][0].get('build')}, which writes log format {first['active_version']}")
     bank = Bank(site.nodes, site.clients[0], lambda n: site.nodes.client(n + 1, attempts=1), progress, clients=3, accounts=12).start()
 
     def under_load(change):
@@ -215,9 +237,12 @@ def test_an_upgrade_with_a_rollback_loses_nothing(site, progress):
         under_load(lambda: site.roll(3, 2, earlier=True))
         site.roll(1, earlier=True)
         under_load(lambda: site.roll(1, 2, 3, earlier=False))
-        assert scans_in_json() == {True}
+        assert scans_in_json() == {began_in_json}
+        assert site.nodes.says(1)["active_version"] == first["active_version"]
         under_load(finalize)
-        assert scans_in_json() == {True, False}
+        assert scans_in_json() == {began_in_json, False}
+        status = site.nodes.says(1)
+        assert {node["formats_max"] for node in status["nodes"]} == {status["active_version"]}
     finally:
         bank.stop()
     bank.check()
