@@ -54,6 +54,7 @@ def test_every_node_serves(nodes, network, checker, long_run, progress):
         wait_until(lambda: nodes.metric(other, f'stator_peer_relayed{{peer="{leader}"}}') == 1, "the metric names the peer")
         for number in nodes.numbers:
             client, item = nodes.client(number), {"pk": {"S": f"{what} {number}"}}
+            drill.other_keys.add(item["pk"]["S"])
             client.put_item(TableName=drill.table, Item=item)
             assert client.get_item(TableName=drill.table, Key=item, ConsistentRead=True)["Item"] == item
         drill.wait_for_progress(100)

@@ -29,6 +29,7 @@ def put(nodes, table, number):
 def test_a_disk_that_is_nearly_full(nodes, checker, long_run, progress):
     """The leader hands over. If no node has room, writes are refused while what was accepted still fits."""
     drill = Drill(nodes, checker, "disk-nearly-full", progress)
+    drill.other_keys.add(KEY["pk"]["S"])
     with drill.running():
         for _ in range(10 if long_run else 1):
             leader = drill.settled_leader()

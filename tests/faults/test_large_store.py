@@ -102,7 +102,7 @@ class FollowedStream(Writers):
 
     def check(self):
         for reader in (self._reader, self._new_reader()):
-            wait_until(lambda reader=reader: self.is_rebuilt_by(reader.read_out()), "the stream has all changes")
+            self.wait_until_rebuilt_by(reader.read_out, "the stream has all changes")
             reader.check_order()
             assert reader.table() == self.items()
         self.say(f"the stream's {len(self._reader.records)} records agree with its table")

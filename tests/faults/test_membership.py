@@ -46,14 +46,11 @@ class Writers(Workload):
         return percentile([seconds for begin, seconds in list(self.took) if begin >= since], 99)
 
     def check(self):
-        """Each node answers with all that was acknowledged."""
+        """No call has failed, so each node has exactly the items that were acknowledged."""
+        expected = {key: {"pk": {"S": key}, "body": {"S": BODY}} for key in self.acknowledged}
         for number in self.cluster.numbers:
-            held = set()
-            for page in self.cluster.client(number).get_paginator("scan").paginate(
-                TableName=self.table, ConsistentRead=True, ProjectionExpression="pk"
-            ):
-                held.update(item["pk"]["S"] for item in page["Items"])
-            assert set(self.acknowledged) - held == set(), f"lost, says node {number}"
+            held = {item["pk"]["S"]: item for item in tables.scan_all(self.cluster.client(number), self.table, ConsistentRead=True)}
+            assert held == expected, f"node {number} has other items than were acknowledged"
 
 
 def replicas_of(status, number):

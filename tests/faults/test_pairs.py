@@ -23,7 +23,7 @@ from harness.drill import Drill
 from harness.ledger import Load
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.stream_reader import StreamReader
-from harness.stream_writers import BOTH, Writers
+from harness.stream_writers import BOTH, Writers, contradiction
 from harness.waiting import wait_until
 from harness.webhook import Webhook
 
@@ -81,7 +81,7 @@ class Stream(FollowedWriters):
         reader.read_out()
         reader.check_order()
         assert reader.table() == self.items()
-        assert not self.missing_writes(reader.records)
+        assert contradiction(self.calls, reader.records) is None
 
     def check(self):
         self.check_reader(self.reader)
@@ -113,7 +113,7 @@ class Trigger(FollowedWriters):
         wait_until(lambda: len(self.hook.events) > before + 20, "the webhook gets more events")
 
     def check(self):
-        wait_until(lambda: self.is_rebuilt_by(self.hook.records()), "the webhook has all changes", interval=0.2)
+        self.wait_until_rebuilt_by(self.hook.records, "the webhook has all changes")
         assert len(json.loads(self.command("status", "--output", "json"))) == 1
 
 
@@ -141,7 +141,7 @@ class Destination(FollowedWriters):
         wait_until(lambda: len(self.stream.records) > before + 100, "the stream gets more records")
 
     def check(self):
-        wait_until(lambda: self.is_rebuilt_by(self.stream.changes()), "the stream has all changes", interval=0.2)
+        self.wait_until_rebuilt_by(self.stream.changes, "the stream has all changes")
         assert self.stream.violations == []
 
 

@@ -14,7 +14,6 @@ from harness.live_tail import LiveTail
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY
 from harness.stream_writers import BOTH, Writers
-from harness.waiting import wait_until
 from harness.webhook import Webhook
 
 
@@ -74,8 +73,8 @@ def test_a_tail_and_a_group_follow_through_faults(own_cluster, long_run, progres
             cluster.restart(leader)
         cluster.wait_until_whole()
         writers.stop()
-        wait_until(lambda: writers.is_rebuilt_by(tail.records), "the tail has all changes", interval=0.2)
-        wait_until(lambda: writers.is_rebuilt_by(hook.records()), "the group has all changes", interval=0.2)
+        writers.wait_until_rebuilt_by(lambda: tail.records, "the tail has all changes")
+        writers.wait_until_rebuilt_by(hook.records, "the group has all changes")
         tail.finish()
         ids = [record["eventID"] for record in tail.records]
         assert len(ids) == len(set(ids)), "a tail that resumes gets no record twice"

@@ -17,6 +17,7 @@ from harness.workload import Workload
 START = 1000  # of each account
 AMOUNT_MAX = 300
 TABLES = 3
+ATTRIBUTES = {"pk", "balance", "l", "checked"}
 READ_ALL, READ_SOME = 0.1, 0.2  # of what clients do; the rest are transfers
 IN_FLIGHT_S = 5  # the request timeout: a call that a client gave up on may go on for so long
 # By then a request whose outcome was unknown has ended, one way or the other.
@@ -54,11 +55,15 @@ class Bank(Workload):
 
         wait_until(lambda: all(map(is_free, items.values())), "no transaction holds an account")
         held = {account: client.get_item(**item, ConsistentRead=True) for account, item in items.items()}
-        assert balance_of(held.values()) == START * len(self.accounts)
+        for table in self.tables:
+            for item in tables.scan_all(client, table, ConsistentRead=True):
+                assert (table, item["pk"]["S"]) in items and item.keys() <= ATTRIBUTES, f"nobody wrote {item} to {table}"
+        assert balance_of(held.values()) == START * len(self.accounts), "money was lost or made"
         seen = [one for client in self._clients for one in client.seen]
         outcomes = {outcome: sum(one.outcome == outcome for one in seen) for outcome in {one.outcome for one in seen}}
         self.say(f"{len(seen)} transactions: {outcomes}, {sum(client.whole for client in self._clients)} of them read all accounts")
-        assert anomaly(seen, {account: numbers_of(found) for account, found in held.items()}) is None
+        wrong = anomaly(seen, {account: numbers_of(found) for account, found in held.items()})
+        assert wrong is None, wrong
         for account, found in held.items():
             balance, expected = balance_of([found]), START + sum(self.amounts[number][account] for number in numbers_of(found))
             assert balance == expected, f"{account} has {balance}, but its transfers leave {expected}"

@@ -2,11 +2,12 @@
 
 import boto3
 
+from harness import tables
 from harness.workload import Workload
 
 
 class DefaultWriter(Workload):
-    """Each call adds 1 to an item of a table with the partition key `pk`."""
+    """Each call adds 1 to the only item of a table with the partition key `pk`."""
 
     pause_s, enough = 0.01, 5
 
@@ -22,7 +23,8 @@ class DefaultWriter(Workload):
         self.responses += 1
 
     def check(self):
-        assert self.client.get_item(**self.item, ConsistentRead=True)["Item"]["n"] == {"N": str(self.responses)}
+        found = tables.scan_all(self.client, self.table, ConsistentRead=True)
+        assert found == [self.item["Key"] | {"n": {"N": str(self.responses)}}], f"{self.responses} calls have left {found}"
 
 
 def no_failed_call(endpoint, table):

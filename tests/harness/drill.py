@@ -24,6 +24,7 @@ class Drill(Workload):
         super().__init__(cluster, tables.create(cluster.client()), say)
         self.checker = checker
         self.name = name
+        self.other_keys = set()  # of the items that the test itself writes to the table
         self.gaps = {}  # what was done: [longest time without an acknowledgement]
         cluster.wait_until_whole()
         self.writer = SteadyWriter(
@@ -71,20 +72,20 @@ class Drill(Workload):
         self._check_running()
 
     def check(self):
-        """Nothing acknowledged is lost, what was seen is linearizable. The cluster has to be whole."""
+        """Nothing is lost, changed or added, and what was seen is linearizable. The cluster has to be whole."""
         history = self.registers.finish()
         for what, gaps in self.gaps.items():
             self.say(f"{what}: {len(gaps)} times, longest time without an acknowledgement p50 {percentile(gaps, 50):.3f} s, "
                      f"p99 {percentile(gaps, 99):.3f} s")
+        sent, others = self.writer.sent_keys(), self.registers.keys() | self.other_keys
         for number in self.cluster.numbers:
-            intact = {
-                item["pk"]["S"]: item.get("body") == {"S": self.writer.body}
-                for item in tables.scan_all(self.cluster.client(number), self.table, ConsistentRead=True)
-            }
-            lost = self.writer.keys() - intact.keys()
+            held = {item["pk"]["S"]: item for item in tables.scan_all(self.cluster.client(number), self.table, ConsistentRead=True)}
+            lost = self.writer.keys() - held.keys()
             assert not lost, f"{len(lost)} acknowledged items are not on node {number}: {sorted(lost)[:5]}"
-            changed = sorted(key for key in self.writer.keys() if not intact[key])
-            assert not changed, f"{len(changed)} acknowledged items have a wrong body on node {number}: {changed[:5]}"
+            changed = sorted(key for key in sent & held.keys() if held[key] != self.writer.item(key))
+            assert not changed, f"{len(changed)} items have changed on node {number}: {changed[:5]}"
+            extra = held.keys() - sent - others
+            assert not extra, f"nobody wrote {len(extra)} items of node {number}: {sorted(extra)[:5]}"
         verdict = self.checker.check(history, self.name)
         self.say(f"nothing lost of {len(self.writer.acknowledged)} acknowledged writes (of {self.writer.sent}; "
                  f"{self.writer.failures}); linearizable: {verdict['operations']} operations on {verdict['keys']} items, "

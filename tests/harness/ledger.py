@@ -139,12 +139,16 @@ def check_ledger(ledger, found):
 def compare(client, table, writers, progress, *, replicated=False):
     items = tables.scan_all(client, table, ConsistentRead=True)
     found = {writer.number: {} for writer in writers}
+    partitions = {f"w{number}" for number in found}
     for item in items:
+        name = item["sk"]["S"]
+        value = "body" if name.startswith("row-") else {"counter": "hits", "register": "turn"}.get(name)
+        assert item["pk"]["S"] in partitions and item.keys() == {"pk", "sk", value}, f"nobody wrote {item}"
         number = int(item["pk"]["S"][1:])
         assert item["sk"]["S"] not in found[number], f"{item['sk']} of writer {number} came twice"
         found[number][item["sk"]["S"]] = item
     wrong = [line for writer in writers for line in check_ledger(writer.ledger, found[writer.number])]
-    assert wrong == []
+    assert wrong == [], "\n".join(wrong)
 
     def item_count():
         return client.describe_table(TableName=table)["Table"]["ItemCount"]

@@ -6,6 +6,7 @@ A change that was never answered may take effect at any later time, or never. On
 import asyncio
 import base64
 import collections
+import hashlib
 import itertools
 import json
 import random
@@ -24,6 +25,7 @@ NEVER = float("inf")
 SLACK_S = 0.1
 TIMEOUT_S = 10  # above the five seconds after which a node says that it does not know
 KEY_DIGITS = 6
+BODY_BYTES = 900
 
 
 class Change(NamedTuple):
@@ -108,11 +110,11 @@ def contradictions(history, held, second):
 class NumberedWriters(Workload):
     """Clients that put, update and delete items at a steady rate. They share one thread."""
 
-    def __init__(self, cluster, table, *, items, rate, seed, clients=32, body_bytes=900):
+    def __init__(self, cluster, table, *, items, rate, seed, clients=32):
         super().__init__(cluster, table)
         self.items, self.rate = items, rate
         self.history = NumberedChanges()
-        self._clients, self._body_bytes = clients, body_bytes
+        self._clients = clients
         self._addresses = itertools.cycle(cluster.addresses())
         self._draw = random.Random(seed)
         self.repeat(lambda _turn: asyncio.run(self._work()))
@@ -159,26 +161,35 @@ class NumberedWriters(Workload):
             raise AssertionError(f"{operation}: {status} {answer}")
 
     def _request(self, operation, item, number):
-        key = {"pk": {"S": f"{item:0{KEY_DIGITS}}"}}
+        written = item_of(item, number)
         if operation == "DeleteItem":
-            return {"Key": key}
-        value = {"N": str(number)}
-        body = {"S": base64.b64encode(self._draw.randbytes(self._body_bytes)).decode()}  # the archive cannot pack it away
+            return {"Key": {"pk": written["pk"]}}
         if operation == "PutItem":
-            return {"Item": key | {"change": value, "body": body}}
+            return {"Item": written}
         return {
-            "Key": key,
+            "Key": {"pk": written["pk"]},
             "UpdateExpression": "SET #change = :change, body = :body",
             "ExpressionAttributeNames": {"#change": "change"},
-            "ExpressionAttributeValues": {":change": value, ":body": body},
+            "ExpressionAttributeValues": {":change": written["change"], ":body": written["body"]},
         }
 
 
+def item_of(item, number):
+    """What a put or an update leaves. The body follows from the change's number, and the archive cannot compress it."""
+    body = base64.b64encode(hashlib.shake_128(b"%d" % number).digest(BODY_BYTES)).decode()
+    return {"pk": {"S": f"{item:0{KEY_DIGITS}}"}, "change": {"N": str(number)}, "body": {"S": body}}
+
+
 def numbers_in(client, table):
-    projection = {"ProjectionExpression": "pk, #change", "ExpressionAttributeNames": {"#change": "change"}}
-    return numbers_of(tables.scan_all(client, table, ConsistentRead=True, **projection))
+    return numbers_of(tables.scan_all(client, table, ConsistentRead=True))
 
 
 def numbers_of(items):
-    """{item: number of its change} of items of the API."""
-    return {int(item["pk"]["S"]): int(item["change"]["N"]) for item in items}
+    """{item: number of its change} of items of the API. Fails if one is not as that change has left it."""
+    numbers = {}
+    for found in items:
+        item, number = int(found["pk"]["S"]), int(found["change"]["N"])
+        assert number != NO_ITEM and found == item_of(item, number), f"nobody wrote {found}"
+        assert item not in numbers, f"item {item} came twice"
+        numbers[item] = number
+    return numbers

@@ -81,6 +81,9 @@ class RegisterClients(threading.Thread):
             raise self.wrong
         return self.history
 
+    def keys(self):
+        return {key.name for key in self._all_keys}
+
     def run(self):
         try:
             asyncio.run(self._work())

@@ -13,6 +13,10 @@ from harness.exchanges import Exchanges, NotSent, Unanswered
 KEY_DIGITS = 9
 
 
+def _key_of(number):
+    return f"{number:0{KEY_DIGITS}}"
+
+
 class SteadyWriter(threading.Thread):
     """Runs from start() to finish(). `addresses`: (host, port). The table has partition key pk (S) and no sort key."""
 
@@ -35,6 +39,12 @@ class SteadyWriter(threading.Thread):
 
     def keys(self):
         return {key for _, key, _ in self.acknowledged}
+
+    def sent_keys(self):
+        return set(map(_key_of, range(self.sent)))
+
+    def item(self, key):
+        return {"pk": {"S": key}, "body": {"S": self.body}}
 
     def longest_gap(self, since, until):
         """Seconds without an acknowledgement between two moments; an edge counts as one."""
@@ -65,8 +75,8 @@ class SteadyWriter(threading.Thread):
 
     async def _put(self, number):
         address = self.addresses[number % len(self.addresses)]
-        key = f"{number:0{KEY_DIGITS}}"
-        body = json.dumps({"TableName": self.table, "Item": {"pk": {"S": key}, "body": {"S": self.body}}})
+        key = _key_of(number)
+        body = json.dumps({"TableName": self.table, "Item": self.item(key)})
         begun = time.monotonic()
         try:
             status, _ = await self._exchanges.call(address, "PutItem", body, self.timeout)

@@ -49,8 +49,12 @@ def follow_through_faults(cluster, start):
         cluster.restart(leader)
         writers.stop()
         cluster.wait_until_whole()
-        wait_until(lambda: writers.is_rebuilt_by(program.records) or program.process.poll() is not None, "it has all", interval=0.2)
-        assert program.process.poll() is None, "the program has ended"
-        return list(program.records)
+
+        def records():
+            assert program.process.poll() is None, "the program has ended"
+            return list(program.records)
+
+        writers.wait_until_rebuilt_by(records, "the program has all changes")
+        return records()
     finally:
         program.end()

@@ -111,11 +111,16 @@ def event_of(change):
     return "MODIFY" if "NewImage" in change else "REMOVE"
 
 
-def rebuilt(records):
-    """The table as the records make it; of one that came again the first counts."""
-    reader = StreamReader([None], None)
+def first_of_each(records):
+    """Leaves out the records that came again."""
     first = {}
     for record in records:
         first.setdefault(record["eventID"], record)
-    reader.records = list(first.values())
+    return list(first.values())
+
+
+def rebuilt(records):
+    """The table as the records make it; of one that came again the first counts."""
+    reader = StreamReader([None], None)
+    reader.records = first_of_each(records)
     return reader.table()

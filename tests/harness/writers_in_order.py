@@ -45,7 +45,11 @@ class WritersInOrder(Workload):
     def check_restored(self, items, moment=None, slack=0.01):
         """That the items are the table as it was at one moment; at `moment` (seconds since 1970), where that is known.
         `slack`: by how much this clock and the servers' may differ."""
+        prefixes = tuple(f"w{number}-" for number in range(len(self.histories)))
+        for item in items:
+            assert item["pk"]["S"].startswith(prefixes) and item.keys() == {"pk", "turn"}, f"nobody wrote {item}"
         held = {item["pk"]["S"]: int(item["turn"]["N"]) for item in items}
+        assert len(held) == len(items), "an item came twice"
         for number, history in enumerate(self.histories):
             wanted = {key: value for key, value in held.items() if key.startswith(f"w{number}-")}
             state, fitting = {}, []
@@ -63,4 +67,4 @@ class WritersInOrder(Workload):
                 continue
             over = sum(done < moment - slack for _, done, _, _ in history)
             begun = sum(began <= moment + slack for began, _, _, _ in history)
-            assert any(over <= length <= begun for length in fitting), (number, over, begun, fitting)
+            assert any(over <= length <= begun for length in fitting), f"writer {number} has {fitting} changes, not {over} to {begun}"
