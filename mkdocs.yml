@@ -136,6 +136,7 @@ nav:
       - internals/space.md
       - internals/compaction.md
       - internals/versions.md
+      - internals/resources.md
       - internals/bounds.md
       - internals/scale.md
       - internals/simulation.md
