@@ -208,7 +208,7 @@ constexpr std::array kCommands{
     Command{"Servers", "space", "Show and limit the disk space of tables", space_main},
     Command{"Servers", "repair", "Make a damaged data folder usable again", repair_main},
     Command{"Servers", "fault", "Inject errors and delays, for tests", fault_main},
-    Command{"Servers", "reset", "Delete all tables and apply --init again, for tests", reset_main},
+    Command{"Servers", "reset", "Return to the tables and data of --init, for tests", reset_main},
     Command{"Data", "table", "List, create, change and delete tables", table_main},
     Command{"Data", "sql", "Query and change tables with PartiQL", sql_main},
     Command{"Data", "init", "Apply a project's tables and triggers to a running server", init_main},

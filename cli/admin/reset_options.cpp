@@ -8,7 +8,7 @@ namespace stator::cli {
 
 model::Result<ResetCommand, Message> read_reset_command(const std::vector<std::string>& arguments, std::string_view program) {
   ResetCommand command;
-  CLI::App app{"Delete all tables, triggers and faults of a server that was started with --dev, and apply --init again"};
+  CLI::App app{"Return a server that was started with --dev to the tables and data of --init, and end its faults"};
   app.name(std::string(program) + " reset");
   add_output_option(app, command.json);
   add_admin_flags(app, command.admin);

@@ -1,4 +1,4 @@
-// The sizing rules. docs/reference/configuration.md has them as a table.
+// The sizing rules. docs/internals/resources.md has them as a table.
 #include "server/settings/resource_plan.h"
 
 #include <algorithm>
