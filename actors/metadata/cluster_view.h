@@ -81,9 +81,8 @@ class ClusterView {
   // Returns whether the verdict has changed.
   bool publish_verdict(cluster::Verdict verdict) { return verdict_.exchange(verdict) != verdict; }
   cluster::Verdict verdict() const;
-  bool disk_keeps_up() const {
-    return !verdict_.load().has_any({cluster::Impairment::kDiskSlow, cluster::Impairment::kDiskHung});
-  }
+  // As last published, so it may lack damage that was just found. This is cheap enough for each request.
+  cluster::Verdict published_verdict() const { return verdict_; }
   // Whether it may go on with jobs of tables that another node leads.
   bool can_keep_jobs() const;
   // While a peer is fitter to lead, the replicas here campaign last. The setter returns whether that has changed.

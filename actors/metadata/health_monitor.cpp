@@ -90,26 +90,15 @@ std::set<model::NodeId> HealthMonitor::connected_nodes(const cluster::ClusterSta
   return connected;
 }
 
-cluster::PartitionSight HealthMonitor::sight_of(const cluster::Partition& partition) const {
-  const HeldReplicas::Held here = replicas_.find(partition.id);
-  if (alone_) return {here.serving()};
-  if (!here.serving()) return {static_cast<bool>(leaders_.find(partition.id))};
-  std::vector<model::ReplicaId> up_to_date{here.port->replica()};
-  for (const auto& [replica, entries] : here.port->member_lags()) {
-    if (entries <= kCompleteLagMax) up_to_date.push_back(replica);
-  }
-  return {true, std::move(up_to_date)};
-}
-
-cluster::ClusterHealth HealthMonitor::health(model::NodeId self) const {
-  const HeldReplicas::StatePtr state = replicas_.desired_state();
-  if (!state) return {};
-  cluster::ClusterHealth health = cluster::assess_health(*state, connected_nodes(*state, self),
-                                                         [this](const auto& partition) { return sight_of(partition); });
-  if (alone_) {  // group 0 does not record a single process
-    health.nodes = health.nodes_connected = 1;
-    health.has_majority = health.all_voters_connected = true;
-  }
+cluster::ClusterHealth HealthMonitor::health(model::NodeId self, const cluster::ClusterState& state,
+                                             const cluster::Sight& sight) const {
+  cluster::ClusterHealth health = cluster::assess_health(state, connected_nodes(state, self), sight);
+  if (!alone_) return health;
+  // Group 0 does not record a single process, and nobody reports to it.
+  health.nodes = health.nodes_connected = 1;
+  health.has_majority = health.all_voters_connected = true;
+  health.leaderless = health.under_replicated = 0;
+  for (const auto& [id, partition] : state.partitions) health.leaderless += replicas_.find(id).serving() ? 0 : 1;
   return health;
 }
 
@@ -126,8 +115,8 @@ bool HealthMonitor::knows_lag(const cluster::Partition& partition) const {
   return !here.serving() || here.port->member_lags().size() + 1 >= partition.replicas.size();
 }
 
-void HealthMonitor::collect(model::NodeId self, monitoring::Scrape& out) {
-  write_health(health(self), out);
+void HealthMonitor::collect(model::NodeId self, const cluster::ClusterHealth& health, monitoring::Scrape& out) {
+  write_health(health, out);
   const HeldReplicas::StatePtr state = replicas_.desired_state();
   if (!state) return;
   out.gauge("stator_log_format_active", "The log format that the cluster writes.", state->active_version);

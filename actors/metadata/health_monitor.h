@@ -22,12 +22,13 @@ class HealthMonitor {
                 monitoring::Metrics& metrics);
 
   // In all of these, `self` is this node.
-  cluster::ClusterHealth health(model::NodeId self) const;
+  // `sight` is from observe_folders().
+  cluster::ClusterHealth health(model::NodeId self, const cluster::ClusterState& state, const cluster::Sight& sight) const;
   bool has_majority(model::NodeId self) const;
   // False if the partition has no leader, or a replica has not answered its leader yet.
   bool knows_lag(const cluster::Partition& partition) const;
   // From a scrape hook.
-  void collect(model::NodeId self, monitoring::Scrape& out);
+  void collect(model::NodeId self, const cluster::ClusterHealth& health, monitoring::Scrape& out);
 
   void count_leader_change() { leader_changes_.Increment(); }
   void count_split() { splits_.Increment(); }
@@ -42,7 +43,6 @@ class HealthMonitor {
   };
 
   std::set<model::NodeId> connected_nodes(const cluster::ClusterState& state, model::NodeId self) const;
-  cluster::PartitionSight sight_of(const cluster::Partition& partition) const;
   void collect_peers(const cluster::ClusterState& state, model::NodeId self, monitoring::Scrape& out);
   void collect_tables(const cluster::ClusterState& state, monitoring::Scrape& out);
   double follower_lag_seconds();

@@ -31,10 +31,12 @@ struct LeaderTransfer {
 using LeaderTransfers = std::vector<LeaderTransfer>;
 
 // Writes would wait for a new leader that has yet to catch up.
-bool can_take_over(const PartitionPort& port, model::ReplicaId member) {
-  return raft::is_voter(port.members(), member) && std::ranges::any_of(port.member_lags(), [&](const auto& lag) {
-           return lag.first == member && lag.second <= kCompleteLagMax;
-         });
+bool can_take_over(const ClusterView& view, const PartitionPort& port, const cluster::ReplicaPlace& place) {
+  const auto lags = port.member_lags();
+  const auto lag = std::ranges::find(lags, place.id, &decltype(lags)::value_type::first);
+  if (lag == lags.end()) return false;
+  const bool voter = raft::is_voter(port.members(), place.id);
+  return cluster::abilities_of({.verdict = view.verdict_of(place.node), .voter = voter, .lag = lag->second}).is_current;
 }
 
 // Its disk may be about to be judged, and writes would wait for it meanwhile. Or it may be about to crash again.
@@ -74,7 +76,7 @@ LeaderTransfers plan_successors(const ClusterView& view, const GraphHandover& gr
     const model::NodeId prepared = graphs.successor_of(here.partition);
     for (size_t i = 0; i < partition->replicas.size(); ++i) {
       const cluster::ReplicaPlace& place = partition->replicas[(turn + i) % partition->replicas.size()];
-      if (!ranks.contains(place.node) || !can_take_over(*here.port, place.id)) continue;
+      if (!ranks.contains(place.node) || !can_take_over(view, *here.port, place)) continue;
       if (beats(place.node, best.node) || (place.node == prepared && !beats(best.node, place.node))) best = place;
     }
     if (best.node) transfers.push_back({here, best.id, best.node});
@@ -162,7 +164,7 @@ void balance_leaders(const ClusterView& view, GraphHandover& graphs) {
     if (partition == nullptr || partition->first_leader == here.port->replica()) continue;
     if (here.port->sends_snapshot) continue;  // the next leader would begin it again
     for (const cluster::ReplicaPlace& place : partition->replicas) {
-      if (place.id != partition->first_leader || !can_take_over(*here.port, place.id)) continue;
+      if (place.id != partition->first_leader || !can_take_over(view, *here.port, place)) continue;
       if (may_get_leaderships_back(peers->of(place.node)) && graphs.prepare(*here.port, place.node))
         transfers.push_back({here, place.id, place.node});
     }

@@ -23,6 +23,14 @@ std::string node_label(model::NodeId node) { return "node " + std::to_string(nod
 cluster::Sight observe_cluster(const ClusterView& view, const cluster::ClusterState& state) {
   cluster::Sight sight = observe_nodes(view, state);
   view.leaders.see(state, sight);
+  for (const auto& port : view.led.serving()) {
+    const cluster::Partition* partition = state.partitions.get(port->partition());
+    if (partition == nullptr) continue;
+    // A member that has not responded in this term may lack anything.
+    for (const cluster::ReplicaPlace& place : partition->replicas)
+      sight.lags[place.id] = place.id == port->replica() ? 0 : UINT64_MAX;
+    for (const auto& [replica, entries] : port->member_lags()) sight.lags[replica] = entries;
+  }
   sight.loads = view.loads();
   sight.split_policy = view.config.split_policy;
   sight.replace_dead_after_micros = uint64_t{view.config.cluster->replace_dead_after_s} * 1'000'000;
@@ -178,11 +186,17 @@ cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterStat
 }
 
 cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state) {
+  if (view.alone()) return {};
   cluster::Sight sight = observe_cluster(view, state);
   for (const auto peers = view.peers.snapshot(); const auto& [id, record] : state.nodes) {
     if (id != view.self() && !peers->of(id).runs_with(record.incarnation)) sight.nodes[id].live = false;
   }
   return sight;
+}
+
+cluster::ClusterHealth observe_health(const ClusterView& view) {
+  const ClusterView::StatePtr state = view.state();
+  return state ? view.monitor.health(view.self(), *state, observe_folders(view, *state)) : cluster::ClusterHealth{};
 }
 
 uint64_t copied_bytes(const ClusterView& view, const cluster::ClusterState& state) {

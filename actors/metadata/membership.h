@@ -18,6 +18,8 @@ cluster::NodeRecord initial_node_record(const model::NodeIdentity& member);
 cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterState& state);
 // What this node sees of the cluster. A node is live only if it is connected with the data folder that `state` names. Any thread.
 cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state);
+// The figures behind the cluster's metrics. Any thread.
+cluster::ClusterHealth observe_health(const ClusterView& view);
 
 // What leaders have sent to the replicas that are still catching up, in the whole cluster. Copies wait for each other, so any
 // change of this is progress for a command that waits for one of them. Any thread.

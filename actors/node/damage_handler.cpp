@@ -79,7 +79,8 @@ void DamageHandler::restart_when_spared(const JobStep& step) {
   const ClusterView::StatePtr state = view_.state();
   if (!state) return;
   const cluster::Sight sight = observe_folders(view_, *state);
-  if (const std::string why = cluster::why_not_stopped(*state, sight, view_.self()); !why.empty()) {
+  // A peer's disk may stay full for days, and the repair must not wait that long.
+  if (const std::string why = cluster::why_not_stopped(*state, sight, view_.self(), /*needs_room=*/false); !why.empty()) {
     spared_steps_ = 0;
     warn_once(logged_refusal_, "the restart that repairs the damaged files has to wait: " + why);
     return step.fail(why);

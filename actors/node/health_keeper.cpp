@@ -8,6 +8,7 @@
 
 #include "actors/metadata/leadership.h"
 #include "actors/node/disk_pressure.h"
+#include "actors/replica/replica_room.h"
 #include "net/gateway/access_guard.h"
 
 namespace stator::actors {
@@ -29,6 +30,13 @@ void log_verdict(cluster::Verdict verdict, bool stuck) {
   }
   const bool faulty = verdict.without(cluster::Impairment::kDrained).gives_up_leaderships();
   spdlog::log(faulty ? spdlog::level::warn : spdlog::level::info, "this node is impaired causes={}", causes);
+}
+
+// The last Append may have been turned away long ago, and a snapshot may have brought its entries since. A replica that needs a
+// snapshot gets no Appends at all.
+bool has_paused(const HeldReplicas::Held& held) {
+  if (!held.port || !held.port->voter || held.port->leads()) return false;
+  return held.port->own_lag() > (held.port->room->is_paused() ? 0 : cluster::kCurrentLagMax);
 }
 
 }  // namespace
@@ -119,6 +127,8 @@ cluster::HealthSample HealthKeeper::take_sample() {
     sample.facts.set(Impairment::kKeysUnusable, users->opens_no_secret());
   }
   if (view_.alone()) return sample;
+  if (sample.facts.has(Impairment::kDiskFull))
+    sample.facts.set(Impairment::kReplicasPaused, std::ranges::any_of(view_.replicas.all(), has_paused));
   // Peers of every release know what to do about a hung disk, and a stuck node needs the same.
   sample.facts.set(Impairment::kDiskHung, !stuck_executors().empty());
   view_.peers.age_health_reports();

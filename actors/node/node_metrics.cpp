@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "actors/metadata/membership.h"
 #include "actors/node/node_status.h"
 #include "actors/runtime/clock.h"
 #include "monitoring/job_counts.h"
@@ -201,7 +202,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
     count_background_budget(*storage.background, out);
     count_vectors(storage.vectors->totals(), out);
     count_vector_recall(*storage.vectors, out);
-    view.monitor.collect(view.self(), out);
+    view.monitor.collect(view.self(), observe_health(view), out);
     count_relayed_peers(view, out);
     out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.config.formats_max);
   });

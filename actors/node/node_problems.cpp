@@ -180,7 +180,9 @@ std::map<model::NodeId, size_t> count_lagging_replicas(const ClusterView& view, 
     if (partition == nullptr) continue;
     for (const auto& [replica, entries] : here.port->member_lags()) {
       const auto place = std::ranges::find(partition->replicas, replica, &cluster::ReplicaPlace::id);
-      if (entries > kCompleteLagMax && place != partition->replicas.end()) ++lagging[place->node];
+      if (place == partition->replicas.end()) continue;
+      const auto& member = cluster::abilities_of({.verdict = view.verdict_of(place->node), .lag = entries});
+      if (member.votes && !member.is_current) ++lagging[place->node];
     }
   }
   return lagging;
@@ -193,7 +195,7 @@ void add_replication_problems(const ClusterView& view, const cluster::ClusterSta
       continue;
     add_about_node(ProblemKind::kUnderReplicated, node, " is behind in " + partition_count(count), problems);
   }
-  const cluster::ClusterHealth health = view.monitor.health(view.self());
+  const cluster::ClusterHealth health = observe_health(view);
   if (health.moving != 0)
     problems.push_back(
         make_problem(ProblemKind::kReplicasMoving, {}, "replicas are moving in " + partition_count(health.moving)));

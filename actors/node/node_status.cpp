@@ -72,30 +72,32 @@ void add_members(const ClusterView& view, const cluster::ClusterState& state, ne
   }
 }
 
-net::ClusterDocument::Tolerance tolerance_status(const ClusterView& view, const cluster::ClusterState& state) {
-  const cluster::Sight sight = observe_folders(view, state);
+net::ClusterDocument::Tolerance tolerance_status(const cluster::ClusterState& state, const cluster::Sight& sight) {
   const cluster::FaultTolerance tolerance(state, sight);
   net::ClusterDocument::Tolerance status{{}, tolerance.critical_zones(), tolerance.describe(sight)};
   for (const model::NodeId node : tolerance.critical_nodes()) status.critical_nodes.push_back(node.value);
   return status;
 }
 
-net::ClusterDocument::Partition partition_status(const ClusterView& view, const cluster::Partition& partition) {
+net::ClusterDocument::Partition partition_status(const ClusterView& view, const cluster::Sight& sight,
+                                                 const cluster::Partition& partition) {
   const HeldReplicas::Held here = view.replicas.find(partition.id);
   net::ClusterDocument::Partition status;
   status.id = std::to_string(partition.id.value);
   status.leader = leader_in_status(view, partition.id, here.serving());
-  for (const cluster::ReplicaPlace& place : partition.replicas) status.replicas.push_back(place.node.value);
+  for (const cluster::ReplicaPlace& place : partition.replicas) {
+    status.replicas.push_back(place.node.value);
+    const cluster::ReplicaAbilities& replica = cluster::abilities_of(sight, partition, place);
+    if (!view.alone() && !replica.is_current) status.outdated.push_back({place.node.value, std::string(replica.name)});
+  }
   status.lag_known = view.monitor.knows_lag(partition);
   if (!here.port) return status;
-  const uint64_t applied = here.port->applied, committed = std::max<uint64_t>(here.port->committed, applied);
-  status.applied = applied;
-  status.lag_entries = here.port->leads() ? here.port->lag.load() : committed - applied;
+  status.applied = here.port->applied.load();
+  status.lag_entries = here.port->leads() ? here.port->lag.load() : here.port->own_lag();
   return status;
 }
 
-void add_cluster_health(const ClusterView& view, net::ClusterDocument& document) {
-  const cluster::ClusterHealth health = view.monitor.health(view.self());
+void add_cluster_health(const ClusterView& view, const cluster::ClusterHealth& health, net::ClusterDocument& document) {
   const bool all_led = health.leaderless == 0 && (view.alone() || view.metadata_leader());
   const bool all_there = health.under_replicated == 0 && health.all_voters_connected;
   document.has_majority = health.has_majority;
@@ -118,13 +120,14 @@ net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const R
   document.active_version = state ? state->active_version : cluster::kLogFormatVersionMin;
   document.ready = ready;
   document.vitals = vitals_of(view, view.self(), view.config.build);
-  add_cluster_health(view, document);
+  const cluster::Sight sight = state ? observe_folders(view, *state) : cluster::Sight{};
+  add_cluster_health(view, state ? view.monitor.health(view.self(), *state, sight) : cluster::ClusterHealth{}, document);
   if (state && state->bootstrapped()) {
     add_members(view, *state, document);
     document.moves_paused = cluster::moves_paused(*state);
     document.copied_bytes = copied_bytes(view, *state);
     if (view.metadata.serving) document.planner = *view.metadata.planner_status.get();
-    if (!view.alone() && document.has_majority) document.tolerance = tolerance_status(view, *state);
+    if (!view.alone() && document.has_majority) document.tolerance = tolerance_status(*state, sight);
   } else if (!view.alone()) {
     document.members.push_back(member_status(view, view.self_member()));
   }
@@ -143,7 +146,7 @@ net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const R
   for (const auto& [name, table] : state->tables) {
     document.tables.push_back({name, std::string(model::table_status_name(api::status_at(table, now))), {}});
     for (const cluster::Partition* partition : state->partitions_of(table.id))
-      document.tables.back().partitions.push_back(partition_status(view, *partition));
+      document.tables.back().partitions.push_back(partition_status(view, sight, *partition));
   }
   return document;
 }

@@ -52,9 +52,9 @@ bool has_caught_up(const ClusterView& view, const cluster::Partition& partition,
                    LagEvidence evidence) {
   const auto port = view.replicas.find(partition.id).port;
   const auto leader = view.leaders.details(partition.id);
-  if (!port || !leader || port->replica() != place.id || port->leader == 0 || !port->voter) return false;
+  if (!port || !leader || port->replica() != place.id || port->leader == 0) return false;
   if (!votes_without_lost_voters(leader->members, place.id, partition)) return false;
-  return port->applied + kCompleteLagMax >= port->committed && (leader->whole || evidence == LagEvidence::kOwn);
+  return port->abilities(view.verdict()).is_current && (leader->whole || evidence == LagEvidence::kOwn);
 }
 
 }  // namespace

@@ -80,7 +80,8 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
 }
 
 bool RequestForwarder::serves_follower_reads(model::NodeId node) {
-  return active_format() >= kFollowerReadFormatVersion && view_.connected(node) && view_.peers.of(node)->health.verdict.sound();
+  return active_format() >= kFollowerReadFormatVersion &&
+         cluster::abilities_of({view_.connected(node), view_.peers.of(node)->health.verdict}).leads;
 }
 
 void RequestForwarder::change_tables(const PartitionCall& call, net::Done done) {

@@ -30,7 +30,7 @@ class RequestForwarder final : public Peers {
   void refresh(std::chrono::steady_clock::time_point deadline, size_t bytes, MetadataBarrier::Then then) override;
   bool has_confirmed_routes() const override;
   bool serves_follower_reads(model::NodeId node) override;
-  bool keeps_up() const override { return view_.disk_keeps_up(); }
+  cluster::Verdict own_verdict() const override { return view_.published_verdict(); }
 
  private:
   uint32_t active_format();

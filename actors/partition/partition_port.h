@@ -3,6 +3,7 @@
 // Any thread.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <memory>
@@ -16,6 +17,7 @@
 #include "actors/replica/request_batch.h"
 #include "actors/partition/split_wish.h"
 #include "cluster/metadata/partition_map.h"
+#include "cluster/metadata/replica_condition.h"
 #include "model/assert.h"
 #include "model/index_counts.h"
 #include "model/shared_map.h"
@@ -26,8 +28,6 @@ namespace stator::actors {
 
 // A replica that heard nothing of its leader for so long does not answer reads (docs/internals/protocols.md, protocol 12).
 inline constexpr auto kLeaderContactMax = std::chrono::seconds(2);
-// Nor one that knows of so many committed entries that it has not applied.
-inline constexpr raft::Index kReadLagMax = 64;
 
 // What a leader knows about its group.
 struct GroupStatus {
@@ -70,6 +70,16 @@ class PartitionPort {
   // was replaced may not know it yet.
   bool has_applied(raft::Index floor) const {
     return floor != ReadFloor::kUnknown && applied.load(std::memory_order_acquire) >= floor;
+  }
+
+  // The entries that it knows to be committed, and has not applied.
+  raft::Index own_lag() const {
+    const raft::Index known = committed.load(std::memory_order_acquire);
+    return known - std::min<raft::Index>(known, applied.load(std::memory_order_acquire));
+  }
+  // What the replica can do, by what it knows itself. `verdict` is that of this node.
+  const cluster::ReplicaAbilities& abilities(cluster::Verdict verdict) const {
+    return cluster::abilities_of({.verdict = verdict, .voter = voter.load(std::memory_order_acquire), .lag = own_lag()});
   }
 
   model::PartitionId partition() const { return partition_; }

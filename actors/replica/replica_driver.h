@@ -17,6 +17,7 @@
 #include "actors/replica/replica_input.h"
 #include "actors/replica/replica_snapshots.h"
 #include "actors/replica/replica_memory.h"
+#include "cluster/metadata/replica_condition.h"
 #include "cluster/replica/replica.h"
 #include "storage/items/applier.h"
 #include "storage/log/committer.h"
@@ -68,7 +69,6 @@ struct ReplicationLag {
   std::vector<std::pair<model::ReplicaId, raft::Index>> members;  // what each one misses that has synced anything in this term
   bool complete = false;  // the members are the desired ones, and none misses more than a moment's entries
 };
-inline constexpr raft::Index kCompleteLagMax = 64;
 // Nothing where the replica does not lead, or no time has passed since the last turn; one that rests, or is alone, has no ticks.
 inline std::optional<ReplicationLag> replication_lag(const cluster::Replica& leader, const ReplicaContact& contact) {
   if (!leader.leads() || !(contact.ticked || leader.resting())) return std::nullopt;
@@ -79,7 +79,7 @@ inline std::optional<ReplicationLag> replication_lag(const cluster::Replica& lea
     if (peer.match != 0) lag.members.emplace_back(peer.replica, missing);
     lag.entries = std::max(lag.entries, missing);
   }
-  lag.complete = leader.has_desired_members() && lag.entries <= kCompleteLagMax;
+  lag.complete = leader.has_desired_members() && lag.entries <= cluster::kCurrentLagMax;
   return lag;
 }
 

@@ -54,7 +54,7 @@ class ReplicaRoom final : public cluster::SpaceRules {
   os::Published<std::string> limit_message_;
   os::Published<std::optional<uint64_t>> tight_log_bytes_;
   cluster::PausedFollower follower_;
-  bool paused_ = false;
+  std::atomic<bool> paused_{false};
 };
 
 }  // namespace stator::actors

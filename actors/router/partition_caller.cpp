@@ -183,9 +183,7 @@ model::NodeId PartitionCaller::choose_reader(const Routes& routes, model::Partit
 bool PartitionCaller::may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index floor) const {
   if (!port.has_applied(floor)) return false;
   if (port.serving.load(std::memory_order_acquire)) return true;
-  if (!port.voter.load(std::memory_order_acquire) || !peers_->keeps_up()) return false;
-  uint64_t applied = port.applied.load(std::memory_order_acquire);
-  if (applied + kReadLagMax < port.committed.load(std::memory_order_acquire)) return false;
+  if (!port.abilities(peers_->own_verdict()).serves_reads) return false;
   model::NodeId leader(route.leader.load(std::memory_order_acquire));
   if (!leader || !peers_->connected(leader)) return false;
   // A group that rests says nothing: the link's heartbeats are its contact.

@@ -6,6 +6,7 @@
 
 #include "actors/metadata/metadata_barrier.h"
 #include "actors/partition/partition_call.h"
+#include "cluster/wire/verdict.h"
 #include "net/gateway/dispatcher.h"
 
 namespace stator::actors {
@@ -27,8 +28,8 @@ class Peers {
   // False from the start until group 0's leader has confirmed this node's routes. Those from the disk may be a minute old, and
   // lead a table's name to a table that has been deleted.
   virtual bool has_confirmed_routes() const { return true; }
-  // False while this node's followers apply writes much later than their leaders.
-  virtual bool keeps_up() const { return true; }
+  // This node's verdict, on which the condition of its replicas depends.
+  virtual cluster::Verdict own_verdict() const { return {}; }
   // Whether the followers on that node are worth asking for eventually consistent reads.
   virtual bool serves_follower_reads(model::NodeId) { return false; }
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster/metadata/placement.h"
+#include "cluster/metadata/replica_condition.h"
 #include "raft/membership.h"
 
 namespace stator::cluster {
@@ -27,11 +28,8 @@ VoterCount count_metadata_voters(const ClusterState& state, const std::set<model
 
 // A replica that is moving away holds the data until its successor does, so a move alone takes no copy away. After a recovery
 // or while a cluster grows, a partition lists fewer replicas than the `least` that it should have.
-bool lacks_replicas(const Partition& partition, size_t least, const PartitionSight& sight,
-                    const std::set<model::NodeId>& connected) {
-  const auto has_data = [&](const ReplicaPlace& place) {
-    return connected.contains(place.node) && (!sight.up_to_date || std::ranges::count(*sight.up_to_date, place.id) != 0);
-  };
+bool lacks_replicas(const Partition& partition, size_t least, const Sight& sight) {
+  const auto has_data = [&](const ReplicaPlace& place) { return abilities_of(sight, partition, place).is_current; };
   const auto is_desired = [](const ReplicaPlace& place) { return !place.leaving && !place.learner; };
   const auto desired = static_cast<size_t>(std::ranges::count_if(partition.replicas, is_desired));
   return static_cast<size_t>(std::ranges::count_if(partition.replicas, has_data)) < std::max(desired, least);
@@ -44,8 +42,7 @@ bool reaches_majority(const ClusterState& state, const std::set<model::NodeId>& 
   return voters.connected * 2 > voters.all;
 }
 
-ClusterHealth assess_health(const ClusterState& state, const std::set<model::NodeId>& connected,
-                            const std::function<PartitionSight(const Partition&)>& look_at) {
+ClusterHealth assess_health(const ClusterState& state, const std::set<model::NodeId>& connected, const Sight& sight) {
   ClusterHealth health;
   health.nodes = state.nodes.size();
   for (const auto& [id, node] : state.nodes) health.nodes_connected += connected.count(id);
@@ -56,9 +53,8 @@ ClusterHealth assess_health(const ClusterState& state, const std::set<model::Nod
   const auto stays = [](const auto& node) { return node.second.phase != NodePhase::kLeaving; };
   const size_t least = std::min(static_cast<size_t>(std::ranges::count_if(state.nodes, stays)), kReplicasPerPartition);
   for (const auto& [id, partition] : state.partitions) {
-    const PartitionSight sight = look_at(partition);
-    health.leaderless += sight.has_leader ? 0 : 1;
-    health.under_replicated += lacks_replicas(partition, least, sight, connected) ? 1 : 0;
+    health.leaderless += sight.group(id) != nullptr ? 0 : 1;
+    health.under_replicated += lacks_replicas(partition, least, sight) ? 1 : 0;
     health.moving += is_moving(partition) ? 1 : 0;
     health.splitting += partition.split ? 1 : 0;
   }

@@ -2,20 +2,11 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
-#include <optional>
 #include <set>
-#include <vector>
 
-#include "cluster/metadata/cluster_state.h"
+#include "cluster/metadata/sight.h"
 
 namespace stator::cluster {
-
-struct PartitionSight {
-  bool has_leader = false;
-  // Only the leader's node knows which replicas are up to date. The leader's own is among them.
-  std::optional<std::vector<model::ReplicaId>> up_to_date = std::nullopt;
-};
 
 struct ClusterHealth {
   size_t nodes = 0;
@@ -24,14 +15,13 @@ struct ClusterHealth {
   bool all_voters_connected = false;
   size_t partitions = 0;  // without group 0, as are the next
   size_t leaderless = 0;
-  size_t under_replicated = 0;  // fewer replicas are connected and up to date than the partition should have
+  size_t under_replicated = 0;  // fewer replicas are current than the partition should have
   size_t moving = 0;
   size_t splitting = 0;
 };
 
 // `connected` has this node, and those that it reaches and that have the data folder that `state` knows.
 bool reaches_majority(const ClusterState& state, const std::set<model::NodeId>& connected);
-ClusterHealth assess_health(const ClusterState& state, const std::set<model::NodeId>& connected,
-                            const std::function<PartitionSight(const Partition&)>& look_at);
+ClusterHealth assess_health(const ClusterState& state, const std::set<model::NodeId>& connected, const Sight& sight);
 
 }  // namespace stator::cluster

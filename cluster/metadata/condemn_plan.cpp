@@ -6,6 +6,7 @@
 #include <set>
 
 #include "cluster/metadata/metadata_changes.h"
+#include "cluster/metadata/replica_condition.h"
 #include "model/assert.h"
 #include "raft/membership.h"
 
@@ -34,7 +35,8 @@ std::string why_not_spared(const ClusterState& state, const Partition& partition
   // Nodes that leave, or have been away for long, still have replicas until these are moved; a condemned one loses them.
   const auto others = std::count_if(partition.replicas.begin(), partition.replicas.end(), [&](const ReplicaPlace& place) {
     const NodeRecord* record = state.find(place.node);
-    return place.node != node && raft::is_voter(wish, place.id) && is_live(sight, place.node) && record && !record->condemned;
+    return place.node != node && raft::is_voter(wish, place.id) && abilities_of(sight, partition, place).is_current && record &&
+           !record->condemned;
   });
   if (static_cast<size_t>(others) <= wish.voters.size() / 2) return name + " has too few replicas elsewhere";
   // Damaged nodes report that they cannot lead. Between them they may still have everything, which none could send as a whole.

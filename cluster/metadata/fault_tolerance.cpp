@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/metadata/placement.h"
+#include "cluster/metadata/replica_condition.h"
 #include "model/text.h"
 #include "raft/membership.h"
 
@@ -33,14 +34,15 @@ bool VoterSet::survives(const std::set<model::NodeId>& lost) const {
   return std::cmp_greater(std::ranges::count_if(working, [&](model::NodeId node) { return !lost.contains(node); }), voters / 2);
 }
 
-VoterSet voters_of(const Partition& partition, const Sight& sight) {
+VoterSet voters_of(const Partition& partition, const Sight& sight, bool needs_room) {
   const Leadership* group = sight.group(partition.id);
   const bool reported = group != nullptr && !group->members.voters.empty();
   VoterSet set{reported ? group->members.voters.size() : partition.replicas.size()};
   for (const ReplicaPlace& place : partition.replicas) {
     // Only a leader knows whether a replica that was added later has received its copy.
-    const bool votes = reported ? raft::is_voter(group->members, place.id) : !place.late && !place.leaving && !place.learner;
-    if (votes && sight.of(place.node).live) set.working.insert(place.node);
+    if (!reported && (place.late || place.leaving || place.learner)) continue;
+    const ReplicaAbilities& replica = abilities_of(sight, partition, place);
+    if (replica.votes && (replica.stores || !needs_room)) set.working.insert(place.node);
   }
   return set;
 }
@@ -50,9 +52,9 @@ FaultTolerance::FaultTolerance(const std::map<model::NodeId, NodeRecord>& nodes,
   for (const auto& [id, node] : nodes) zones_[node.zone].insert(id);
 }
 
-FaultTolerance::FaultTolerance(const ClusterState& state, const Sight& sight)
+FaultTolerance::FaultTolerance(const ClusterState& state, const Sight& sight, bool needs_room)
     : FaultTolerance(state.nodes, current_metadata_voters(state, sight)) {
-  for (const auto& [id, partition] : state.partitions) ++partitions_[voters_of(partition, sight)];
+  for (const auto& [id, partition] : state.partitions) ++partitions_[voters_of(partition, sight, needs_room)];
 }
 
 Outage FaultTolerance::outage_without(const std::set<model::NodeId>& lost) const {
@@ -95,15 +97,20 @@ std::string FaultTolerance::describe(const Sight& sight) const {
   return spare.empty() ? "no node" : "only node " + model::joined(spare, " or ");
 }
 
-std::string why_not_stopped(const ClusterState& state, const Sight& sight, model::NodeId node) {
-  const Outage outage = FaultTolerance(state, sight).outage_without({node});
+std::string why_not_stopped(const ClusterState& state, const Sight& sight, model::NodeId node, bool needs_room) {
+  const Outage outage = FaultTolerance(state, sight, needs_room).outage_without({node});
   if (!outage.any() || !sight.of(node).live) return {};
   std::vector<std::string> down;
+  std::vector<std::string> full;
   for (const auto& [id, record] : state.nodes) {
-    if (!sight.of(id).live) down.push_back("node " + std::to_string(id.value));
+    const ReplicaAbilities& any_replica = abilities_of({sight.of(id).live, sight.of(id).verdict});
+    if (id != node && !any_replica.stores) (any_replica.votes ? full : down).push_back("node " + std::to_string(id.value));
   }
-  const std::string cause = down.empty() ? "too few other replicas are complete"
-                                         : model::joined(down, " and ") + (down.size() == 1 ? " is down" : " are down");
+  std::vector<std::string> causes;
+  if (!down.empty()) causes.push_back(model::joined(down, " and ") + (down.size() == 1 ? " is down" : " are down"));
+  if (!full.empty())
+    causes.push_back(model::joined(full, " and ") + (full.size() == 1 ? " has a full disk" : " have full disks"));
+  const std::string cause = causes.empty() ? "too few other replicas are complete" : model::joined(causes, ", and ");
   return "do not stop node " + std::to_string(node.value) + " now: " + describe_outage(outage) +
          " would have no majority, because " + cause;
 }

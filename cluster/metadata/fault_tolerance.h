@@ -13,7 +13,8 @@
 
 namespace stator::cluster {
 
-// The voters of one Raft group. One that is merely behind counts as working, because it votes and catches up.
+// The voters of one Raft group. One that is merely behind counts as working, because it votes and catches up. One whose disk is
+// full does not, because a majority that needs it refuses writes.
 struct VoterSet {
   size_t voters = 0;
   std::set<model::NodeId> working = {};
@@ -22,8 +23,9 @@ struct VoterSet {
   auto operator<=>(const VoterSet&) const = default;
 };
 
-// A node of `sight` must be live only if it runs with the data folder that the cluster knows.
-VoterSet voters_of(const Partition& partition, const Sight& sight);
+// A node of `sight` must be live only if it runs with the data folder that the cluster knows. If only the survival of past writes
+// matters, `needs_room` is false.
+VoterSet voters_of(const Partition& partition, const Sight& sight, bool needs_room = true);
 
 // What has no majority.
 struct Outage {
@@ -36,7 +38,7 @@ struct Outage {
 class FaultTolerance {
  public:
   // Of the whole cluster, as it is now.
-  FaultTolerance(const ClusterState& state, const Sight& sight);
+  FaultTolerance(const ClusterState& state, const Sight& sight, bool needs_room = true);
   // Of the metadata alone, if it had these voters.
   FaultTolerance(const std::map<model::NodeId, NodeRecord>& nodes, VoterSet metadata);
 
@@ -54,8 +56,8 @@ class FaultTolerance {
   std::map<VoterSet, size_t> partitions_;  // counted, since many have the same nodes
 };
 
-// Tells an operator what stopping the node would break, and which other nodes are down. Empty if it can be stopped.
-std::string why_not_stopped(const ClusterState& state, const Sight& sight, model::NodeId node);
+// Tells an operator what stopping the node would break, and why. Empty if it can be stopped.
+std::string why_not_stopped(const ClusterState& state, const Sight& sight, model::NodeId node, bool needs_room = true);
 
 // Says what the cluster cannot lose although it has enough nodes or zones for that. Empty if there is nothing.
 std::string describe_low_tolerance(const ClusterState& state, const Sight& sight);

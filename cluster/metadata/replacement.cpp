@@ -29,7 +29,7 @@ std::string why_not_replaced(const ClusterState& state, const Sight& sight, cons
     if (table == nullptr || table->deleted != model::Stamp{}) continue;
     if (std::ranges::count(partition.replicas, node->id, &ReplicaPlace::node) == 0) continue;
     // A node that is down does not count: its disk may be lost, or it may be asking for its own replacement at this moment.
-    if (voters_of(partition, sight).survives({node->id})) continue;
+    if (voters_of(partition, sight, /*needs_room=*/false).survives({node->id})) continue;
     return "the old data folder of " + name + " may have the last complete copy of a partition of table " + table->name +
            ". Start the other nodes, or this one with that folder. If their folders are lost, use `stator cluster recover`";
   }

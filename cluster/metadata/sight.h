@@ -33,6 +33,7 @@ struct Sight {
   raft::Membership metadata_members;                    // group 0's own, committed
   uint64_t replace_dead_after_micros = 0;               // 0: never
   std::map<model::PartitionId, model::NodeId> leaders;  // the nodes that reported `groups`
+  std::map<model::ReplicaId, raft::Index> lags;         // of the members of the groups that are led here
   LoadReports loads;
   SplitPolicy split_policy;
 

@@ -24,6 +24,7 @@ enum class Impairment : uint8_t {
   kDiskHung = 9,
   kUnspecified = 10,  // a peer declines to lead, and this node does not know why
   kSettingsDiffer = 11,
+  kReplicasPaused = 12,  // only with kDiskFull: some of its followers have stopped storing writes
 };
 
 struct ImpairmentRule {
@@ -44,6 +45,7 @@ inline constexpr auto kImpairmentRules = std::to_array<ImpairmentRule>({
     {Impairment::kClockSkewed, "clock_skewed", 5, true, true},
     {Impairment::kNoMajority, "no_majority", 6, true, false},  // it serves the partitions whose leaders it reaches
     {Impairment::kMetadataStale, "metadata_stale", 6, false, false},
+    {Impairment::kReplicasPaused, "replicas_paused", 7, true, true},  // kDiskFull keeps replicas away
     {Impairment::kDiskFull, "disk_full", 7, true, false},
     {Impairment::kStorageDamaged, "storage_damaged", 8, true, false},
     {Impairment::kUnspecified, "unspecified", 8, true, true},

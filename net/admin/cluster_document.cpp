@@ -39,10 +39,17 @@ void cluster_member_fields(api::json::Fields& field, ClusterDocument::Member& me
   vitals_fields(field, member.vitals);
 }
 
+void outdated_replica_fields(api::json::Fields& field, ClusterDocument::OutdatedReplica& replica) {
+  field("node", replica.node);
+  field("condition", replica.condition);
+}
+
 void cluster_partition_fields(api::json::Fields& field, ClusterDocument::Partition& partition) {
   field("id", partition.id);
   field("leader", partition.leader);
   field("replicas", partition.replicas);
+  if (field.present("outdated", !partition.outdated.empty()))
+    field.objects("outdated", partition.outdated, outdated_replica_fields);
   field("lag_known", partition.lag_known, api::json::kKeepDefault);
   if (!field.present("lag_entries", partition.applied.has_value())) return;
   field("applied", partition.applied);

@@ -40,6 +40,12 @@ struct ClusterDocument {
     Vitals vitals = {};
   };
 
+  // A replica that is not current (cluster/metadata/replica_condition.h).
+  struct OutdatedReplica {
+    uint64_t node = 0;
+    std::string condition = {};
+  };
+
   struct Partition {
     std::string id;
     std::optional<uint64_t> leader;   // a node
@@ -47,6 +53,7 @@ struct ClusterDocument {
     bool lag_known = true;            // false without a leader, or if a replica has not responded to the leader
     std::optional<uint64_t> applied;  // empty unless the node has a replica
     uint64_t lag_entries = 0;         // on the leader that of the slowest replica, on a follower its own
+    std::vector<OutdatedReplica> outdated = {};
   };
 
   struct Table {

@@ -7,6 +7,7 @@
 
 #include "cluster/metadata/move_plan.h"
 #include "cluster/metadata/planner/needed_splits.h"
+#include "cluster/metadata/replica_condition.h"
 #include "raft/membership.h"
 
 namespace stator::cluster {
@@ -66,6 +67,13 @@ PlanRules::PlanRules(const ClusterState& state, const Sight& sight, const StepHi
   bytes_per_replica_ = std::max({static_cast<double>(kBytesGainMin), mean, std::sqrt(mean * node_mean / 8)});
   for (const auto& [id, group] : sight.groups) {
     if (const Partition* partition = state.partitions.get(id)) count_changes(*partition, group);
+  }
+  if (sight.groups.empty()) return;
+  for (const auto& [id, partition] : state.partitions) {
+    if (!partition.parent || sight.group(id) != nullptr) continue;
+    for (const ReplicaPlace& place : partition.replicas) {
+      if (!place.late) may_hold_new_half_.emplace(partition.parent, place.node);
+    }
   }
 }
 
@@ -140,6 +148,7 @@ Objection PlanRules::objection_to_timing(const PlanStep& step) const {
   const bool balances = step.purpose >= Purpose::kZones && step.purpose <= Purpose::kEvenness;
   const bool relieves_leader = step.kind == PlanStep::Kind::kLead && step.purpose != Purpose::kEvenness;
   if (copies && paused_) return kPaused;
+  if (copies && step.from != nullptr && may_hold_new_half_.contains({partition.id, step.from->node})) return kChanging;
   if (balances && !relieves_leader && has_replica_down(partition)) return kReplicaDown;
   if (copies && balances && holds_graphs(partition, *step.from)) return kHoldsGraphs;
   if (copies && (step.purpose == Purpose::kZones || step.purpose == Purpose::kEvenness) && is_being_filled(partition))
@@ -157,8 +166,11 @@ Objection PlanRules::objection_to_change(const Partition& partition, Purpose pur
   if (group == nullptr) return Objection::kNoLeader;
   if (changing_.contains(partition.id)) return Objection::kChanging;
   // A follower may lag for as long as its node is saturated, so steps that relieve it cannot wait.
-  return group->whole || purpose == Purpose::kLoad || purpose == Purpose::kThroughput ? Objection::kNone
-                                                                                      : Objection::kFollowerLags;
+  if (group->whole || purpose == Purpose::kLoad || purpose == Purpose::kThroughput) return Objection::kNone;
+  // A partition keeps growing, so its split does not wait for a replica that cannot catch up.
+  const auto stores = [&](const ReplicaPlace& place) { return abilities_of(sight_, partition, place).stores; };
+  return purpose == Purpose::kSize && !std::ranges::all_of(partition.replicas, stores) ? Objection::kNone
+                                                                                       : Objection::kFollowerLags;
 }
 
 bool PlanRules::lowers_zone_tolerance(const PlanStep& copy) const {
@@ -194,7 +206,7 @@ bool PlanRules::stores_repairs(model::NodeId node) const {
 
 bool PlanRules::may_lead(model::NodeId node) const {
   const NodeSight& seen = sight_.of(node);
-  return nodes_.contains(node) && seen.live && seen.verdict.sound() && !seen.clock_astray;
+  return nodes_.contains(node) && abilities_of({seen.live, seen.verdict}).leads && !seen.clock_astray;
 }
 
 bool PlanRules::has_replica_down(const Partition& partition) const {

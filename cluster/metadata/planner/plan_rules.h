@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/metadata/disk_space.h"
@@ -113,6 +114,8 @@ class PlanRules {
   double bytes_per_replica_ = 0;  // that weigh as much as one replica
   std::map<model::NodeId, Tally> nodes_;
   std::set<model::PartitionId> changing_;
+  // Until a half that was split off has a leader, its second copy may exist only in the log of its parent's replica on this node.
+  std::set<std::pair<model::PartitionId, model::NodeId>> may_hold_new_half_;
   size_t splits_ = 0;
   bool has_active_moves_ = false;
   std::vector<PlanStep> steps_;

@@ -5,6 +5,7 @@
 
 #include "cluster/metadata/move_plan.h"
 #include "cluster/metadata/planner/plan_rules.h"
+#include "cluster/metadata/replica_condition.h"
 #include "model/text.h"
 
 namespace stator::cluster {
@@ -35,7 +36,7 @@ PlanStep repair_step(const PlanRules& rules, const Partition& partition, const R
 // The leadership of a vector index leaves before its replica does. Returns whether the move has to wait for that.
 bool hands_over_first(PlanRules& rules, const Partition& partition, const ReplicaPlace& from) {
   const NodeSight& source = rules.sight().of(from.node);
-  if (!rules.holds_graphs(partition, from) || !source.live || !source.verdict.sound()) return false;
+  if (!rules.holds_graphs(partition, from) || !abilities_of({source.live, source.verdict}).leads) return false;
   if (rules.objection_to_change(partition, Purpose::kRepair) != Objection::kNone) return false;
   if (rules.may_lead(preferred_leader_node(partition))) {
     rules.note_wait(repair_step(rules, partition, &from), Objection::kHoldsGraphs);
@@ -54,12 +55,14 @@ bool hands_over_first(PlanRules& rules, const Partition& partition, const Replic
 
 const ReplicaPlace* displaced_replica(const ClusterState& state, const Sight& sight, const Partition& partition) {
   const ReplicaPlace* displaced = nullptr;
+  const ReplicaPlace* paused = nullptr;  // it still votes and may catch up, so the others go first
   for (const ReplicaPlace& place : partition.replicas) {
+    if (place.leaving) continue;
     const NodeRecord* node = state.find(place.node);
-    const bool stuck = is_stuck_copy(sight, partition, place);
-    if (!place.leaving && (stuck || node == nullptr || node->phase != NodePhase::kMember)) displaced = &place;
+    if (is_stuck_copy(sight, partition, place) || node == nullptr || node->phase != NodePhase::kMember) displaced = &place;
+    if (abilities_of(sight, partition, place).condition == ReplicaCondition::kPaused) paused = &place;
   }
-  return displaced;
+  return displaced != nullptr || is_moving(partition) ? displaced : paused;
 }
 
 void plan_repairs(PlanRules& rules) {

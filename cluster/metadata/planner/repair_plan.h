@@ -16,8 +16,8 @@ class PlanRules;
 // With this many replicas, including those that are moving away, a partition gets no further one.
 inline constexpr size_t kRepairPlacesMax = kReplicasPerPartition + 2;
 
-// A replica whose node is dead or being decommissioned, or has run out of space before the copy was complete. Null if there is
-// none.
+// A replica whose node is dead or being decommissioned, or that has run out of space, during its copy or later. Null if there
+// is none.
 const ReplicaPlace* displaced_replica(const ClusterState& state, const Sight& sight, const Partition& partition);
 
 // Replaces displaced replicas, and adds those that a partition lacks because the cluster was smaller.

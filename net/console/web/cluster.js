@@ -70,9 +70,18 @@ export const isUp = (id) => latest.nodes.some((node) => node.id === id && node.c
 /** A leader that this node cannot reach is of no use to it. @param {Partition} partition */
 export const leaderOf = ({ leader }) => (leader !== null && isUp(leader) ? leader : null);
 
+/**
+ * Why the node's replica does not have the partition's writes, such as "paused". Undefined if it has them.
+ * @param {Partition} partition
+ * @param {number} node
+ */
+export const faultOf = ({ outdated = [] }, node) => (isUp(node) ? outdated.find((one) => one.node === node)?.condition : "down");
+
 /** @param {Partition} partition @returns {"unavailable" | "degraded" | "healthy"} */
 export function healthOf(partition) {
-  const up = partition.replicas.filter(isUp).length;
-  if (leaderOf(partition) === null || 2 * up <= partition.replicas.length) return "unavailable";
-  return up < partition.replicas.length ? "degraded" : "healthy";
+  const { replicas } = partition;
+  if (leaderOf(partition) === null || 2 * replicas.filter(isUp).length <= replicas.length) return "unavailable";
+  // A move adds a fourth replica, which takes no copy away while it is being filled.
+  const current = replicas.filter((node) => !faultOf(partition, node));
+  return current.length < Math.min(replicas.length, 3) ? "degraded" : "healthy";
 }

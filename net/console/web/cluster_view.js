@@ -1,6 +1,6 @@
 // The view Cluster: problems, requests, nodes by zone, recent events, other regions, the largest tables and partitions.
 /** @import {Cluster, ClusterNode, Partition} from "./types.js" */
-import { cluster, fromAllNodes, fromNode, healthOf, isUp, leaderOf, onCluster, userTables } from "./cluster.js";
+import { cluster, faultOf, fromAllNodes, fromNode, healthOf, leaderOf, onCluster, userTables } from "./cluster.js";
 import { importCommand } from "./commands.js";
 import { h, patch } from "./dom.js";
 import { eventsCard } from "./events.js";
@@ -101,8 +101,10 @@ function topology() {
 /** @param {Partition} partition */
 function replicaMarks(partition) {
   return partition.replicas.map((node) => {
-    const role = !isUp(node) ? "unreachable" : node === leaderOf(partition) ? "leader" : "follower";
-    return h("span", { class: `replica ${role}`, role: "img", title: role, "aria-label": `node ${node}, ${role}` }, String(node));
+    const fault = faultOf(partition, node);
+    const role = fault === "down" ? "unreachable" : (fault ?? (node === leaderOf(partition) ? "leader" : "follower"));
+    const style = fault && fault !== "down" ? "outdated" : role;
+    return h("span", { class: `replica ${style}`, role: "img", title: role, "aria-label": `node ${node}, ${role}` }, String(node));
   });
 }
 
@@ -124,13 +126,14 @@ export function partitionsCard(signal, wanted, title = "Partitions") {
       const [name, index, kind] = table.split("/");
       const hidden = table.endsWith("//journal") ? "journal" : kind === "witness" ? "witness" : "deleted";
       const leader = leaderOf(partition);
+      const faults = partition.replicas.flatMap((node) => faultOf(partition, node) ?? []);
       return [
         index === "" ? [name, muted(` ${hidden}`)] : [h("a", { href: href("tables", name) }, name), index && muted(` / ${index}`)],
         h("code", {}, partition.id),
         health === "healthy"
           ? badge("good", "Healthy")
           : health === "degraded"
-            ? badge("warn", "Replica missing")
+            ? badge("warn", `Replica ${faults.includes("down") ? "missing" : faults[0]}`)
             : badge("bad", "No leader"),
         leader === null ? muted("none") : nodeLink(leader),
         replicaMarks(partition),

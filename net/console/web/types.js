@@ -29,7 +29,8 @@
  *   interval: number}} Server
  * @typedef {{id: number, zone: string, connected: boolean, endpoint: string, admin: string, phase?: string,
  *   version?: string, metadata_voter?: boolean, impairments?: string[], build?: string}} ClusterNode
- * @typedef {{id: string, leader: number | null, replicas: number[], lag_entries?: number, lag_known?: boolean}} Partition
+ * @typedef {{id: string, leader: number | null, replicas: number[], lag_entries?: number, lag_known?: boolean,
+ *   outdated?: {node: number, condition: string}[]}} Partition
  * @typedef {{name: string, state: string, error?: string, lag_ms: number, pending_writes: number,
  *   tables?: {name: string, lag_ms?: number}[]}} Region
  * @typedef {{kind: string, severity: string, subject: string, text: string, advice: string, runbook: string}} Problem

@@ -19,15 +19,21 @@ class ClusterHealthTest : public testing::Test {
       partition_.replicas.push_back({model::ReplicaId(1000 + id), node.id});
     }
   }
-  ClusterHealth assess(std::initializer_list<uint64_t> reached, const PartitionSight& sight) {
+  ClusterHealth assess(std::initializer_list<uint64_t> reached, Sight sight) {
     state_.partitions.put(partition_);
     std::set<model::NodeId> connected;
-    for (const uint64_t id : reached) connected.emplace(id);
-    return assess_health(state_, connected, [&](const Partition&) { return sight; });
+    for (const uint64_t id : reached) sight.nodes[*connected.emplace(id).first].live = true;
+    return assess_health(state_, connected, sight);
   }
-  static PartitionSight led_with(std::initializer_list<uint64_t> up_to_date) {
-    PartitionSight sight{true, std::vector<model::ReplicaId>()};
-    for (const uint64_t id : up_to_date) sight.up_to_date->emplace_back(id);
+  Sight led_elsewhere() const {
+    Sight sight;
+    for (const uint64_t id : {1001, 1002, 1003}) sight.groups[partition_.id].members.voters.emplace_back(id);
+    return sight;
+  }
+  Sight led_with(std::initializer_list<uint64_t> up_to_date) const {
+    Sight sight = led_elsewhere();
+    for (const ReplicaPlace& place : partition_.replicas)
+      sight.lags[place.id] = std::ranges::count(up_to_date, place.id.value) != 0 ? 0 : 1000;
     return sight;
   }
 
@@ -51,7 +57,7 @@ TEST_F(ClusterHealthTest, AnUnreachableReplicaIsMissingEvenIfItLacksNoEntry) {
 
 TEST_F(ClusterHealthTest, OnlyTheLeaderKnowsThatAReplicaIsBehind) {
   EXPECT_EQ(assess({1, 2, 3}, led_with({1001, 1002})).under_replicated, 1U);
-  EXPECT_EQ(assess({1, 2, 3}, {true}).under_replicated, 0U);
+  EXPECT_EQ(assess({1, 2, 3}, led_elsewhere()).under_replicated, 0U);
 }
 
 TEST_F(ClusterHealthTest, ReplicasThatAreNotPlacedYetAreMissing) {
@@ -60,7 +66,7 @@ TEST_F(ClusterHealthTest, ReplicasThatAreNotPlacedYetAreMissing) {
 }
 
 TEST_F(ClusterHealthTest, ANodeAloneHasNoMajority) {
-  const ClusterHealth health = assess({1}, {false});
+  const ClusterHealth health = assess({1}, {});
   EXPECT_FALSE(health.has_majority);
   EXPECT_EQ(health.leaderless, 1U);
   EXPECT_EQ(health.under_replicated, 1U);

@@ -56,6 +56,21 @@ TEST(Planner, OverdueSplitsMakeWayForOthers) {
   EXPECT_EQ(cluster.plan().status, "splitting 5 partitions; partition 1 is taking longer than expected");
 }
 
+TEST(Planner, ADeadReplicaStaysUntilTheHalfThatWasSplitOffItHasALeader) {
+  RebalanceModel cluster("abcc", kLogFormatVersion);
+  cluster.add_partitions(1);
+  const model::PartitionId left = cluster.state.partitions.begin()->first;
+  const model::NodeId holder(cluster.replicas(3) == 1 ? 3 : 4);
+  cluster.submit(SplitPartition{left, "m"});
+  cluster.submit(FinishSplit{left, 2});
+  cluster.dead = {holder.value};
+  cluster.submit(SetAway{holder, true});
+  cluster.observe();  // the right half is not among the groups yet
+  EXPECT_THAT(cluster.plan().reasons, testing::Not(testing::Contains(testing::StartsWith("moving"))));
+  cluster.settle();
+  EXPECT_EQ(cluster.replicas(holder.value), 0U);
+}
+
 TEST(Planner, AStepWithoutEffectBacksOffAndIsTriedAgain) {
   RebalanceModel cluster("abca");
   cluster.add_partitions(1);
