@@ -33,7 +33,7 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Check the disk. A node of a cluster is rebuilt from its peers; a single process needs `stator repair`."},
     {ProblemKind::kDiskFull, "disk_full", "critical", "StatorDiskFull", false,
      "Enlarge the disk, delete data, or discard stream records with `stator space`, so that more than --disk-reserve is free. "
-     "Never delete files in a data folder."},
+     "In a cluster, you can also add a node in the same zone. Never delete files in a data folder."},
     {ProblemKind::kRegionReplicaDamaged, "region_replica_damaged", "critical", "StatorRegionReplicaDamaged", false,
      "Replace the replica. `stator region list` names the steps."},
     {ProblemKind::kCertificateExpired, "certificate_expired", "critical", "StatorCertificateExpired", false,
