@@ -210,7 +210,10 @@ def has_only_background_problems(status):
         return status.get("healthy", True)
     background = {"trigger_failing", "job_failing", "clock_astray", "disk_full", "storage_damaged", "vector_memory_low"}
     background |= {"node_crashing", "hot_key"}
-    return {problem["kind"] for problem in status["problem_details"]} <= background
+    kinds = {problem["kind"] for problem in status["problem_details"]}
+    if "disk_full" in kinds:
+        kinds.discard("fault_tolerance_low")  # A full disk does not count towards what the cluster can lose.
+    return kinds <= background
 
 
 def is_whole(status, size):
