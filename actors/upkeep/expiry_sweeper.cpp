@@ -39,7 +39,7 @@ std::optional<ExpiredItems> find_expired_items(const LedPartition& partition, cl
   const auto look = found.plan.begin(model::encode_expiry_key(static_cast<uint32_t>(oldest), {}), steady_micros());
   const std::string end = model::encode_expiry_key(static_cast<uint32_t>(now + 1), {});
   auto rows = services.items.scan(partition.space, model::RowKind::kTtl, {look.from, end});
-  for (; rows.valid() && found.requests.size() < look.rows_max; rows.next()) {
+  for (; rows.valid() && found.requests.size() < look.rows_max; rows.next_for({&state->applied.range, 1})) {
     auto expiry = model::decode_expiry_key(rows.key());
     if (!expiry || !state->applied.range.contains(expiry->item_key)) continue;  // the other half of a split sweeps its own
     auto request = std::make_shared<api::ExpireItemRequest>();

@@ -13,7 +13,7 @@ constexpr uint32_t kTombstoneSkewSeconds = 60;
 
 std::optional<TombstoneRound> count_more_tombstones(const LedPartition& partition, TombstoneRound round) {
   auto rows = partition.services.items.scan(partition.space, model::RowKind::kTtl, round.rest, {.fill_cache = false});
-  for (size_t read = 0; rows.valid() && read < kTombstonePieceRows; rows.next(), ++read) {
+  for (size_t read = 0; rows.valid() && read < kTombstonePieceRows; rows.next_for({&round.items, 1}), ++read) {
     const auto expiry = model::decode_expiry_key(rows.key());
     if (rows.value() == model::kTombstoneExpiry && expiry && round.items.contains(expiry->item_key)) ++round.counted;
   }

@@ -69,6 +69,12 @@ void StripeCursor::seek_forward() {
   arrive_forward(dead.cost(value_bytes()));
 }
 
+void StripeCursor::skip_to(std::string_view key) {
+  step_start_ = key;
+  skip_empty_ranges();
+  seek_forward();
+}
+
 void StripeCursor::next_forward() {
   step_start_.assign(key_).push_back('\0');
   if (next_empty_range_ && *next_empty_range_ <= step_start_ && skip_empty_ranges()) {

@@ -33,6 +33,8 @@ class StripeCursor {
   std::string_view key() const { return key_; }
   std::string_view value() const { return view(rows_->value()); }
   void next() { forward_ ? next_forward() : next_backward(); }
+  // Moves to the first row from `key` on. REQUIRES: the cursor moves forwards, and `key` is after key().
+  void skip_to(std::string_view key);
   leveldb::Status status() const { return rows_->status(); }
 
  private:

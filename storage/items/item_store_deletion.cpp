@@ -301,6 +301,7 @@ Result<std::vector<model::KeyRange>> ItemStore::unused_ranges(SpaceId space) con
 Result<void> ItemStore::find_strays(SpaceId space, size_t rows_max, DeletionStep& step) const {
   const std::string resume = std::exchange(step.position.key, {});
   const std::vector<model::KeyRange>& unused = step.unused;
+  if (unused.empty()) return {};
   // Of a kind that is not in the order of items all rows are looked at, where there are items to be deleted. Found out only at the
   // beginning: to look again is to pass over all that was deleted.
   std::vector<model::KeyRange> scattered(resume.empty() && !has_discarded_ ? 0 : 1);
@@ -322,7 +323,7 @@ Result<void> ItemStore::find_strays(SpaceId space, size_t rows_max, DeletionStep
       std::string from = row_key(space, kind, range.from);
       if (resume.starts_with(prefix)) from = std::max(from, resume);
       auto rows = scan(space, kind, {from.substr(kRowKeyPrefix), range.to}, {.fill_cache = false});
-      for (; looked_at < rows_max && rows.valid(); rows.next(), ++looked_at) {
+      for (; looked_at < rows_max && rows.valid(); rows.next_for(unused), ++looked_at) {
         const auto has_it = [&](const model::KeyRange& items) { return model::is_within(kind, rows.key(), items); };
         if (std::ranges::none_of(unused, has_it)) continue;
         step.batch.remove(row_key(space, kind, rows.key()));

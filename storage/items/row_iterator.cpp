@@ -5,9 +5,32 @@
 #include <utility>
 
 #include "model/assert.h"
+#include "model/expiry.h"
 #include "storage/engine/key_layout.h"
 
 namespace stator::storage {
+namespace {
+
+// A seek costs about as much as so many steps.
+constexpr int kStepsPerSeek = 16;
+
+// Expiry rows are ordered by second and then by item, so the rows of `items` lie together within each second. Returns the start
+// of the next such run, or nothing if the row with this whole key is in one.
+std::string next_run_of_expiry_rows(std::string_view key, std::span<const model::KeyRange> items) {
+  if (static_cast<RowKind>(key[kRowKeyPrefix - 1]) != RowKind::kTtl) return {};
+  const auto expiry = model::decode_expiry_key(key.substr(kRowKeyPrefix));
+  if (!expiry) return {};
+  const auto run = [&](uint32_t seconds, const model::KeyRange& range) {
+    return std::string(key.substr(0, kRowKeyPrefix)) + model::encode_expiry_key(seconds, range.from);
+  };
+  for (const model::KeyRange& range : items) {
+    if (range.contains(expiry->item_key)) return {};
+    if (expiry->item_key < range.from) return run(expiry->seconds, range);
+  }
+  return expiry->seconds == UINT32_MAX ? std::string() : run(expiry->seconds + 1, items.front());
+}
+
+}  // namespace
 
 StoredRange stored_range(SpaceId space, RowKind kind, const model::KeyRange& range) {
   return {row_key(space, kind, range.from),
@@ -89,6 +112,20 @@ std::string_view RowIterator::key() const { return key_.substr(kRowKeyPrefix); }
 void RowIterator::next() {
   STATOR_ASSERT(valid_, "next() of an iterator at its end");
   pass_by();
+  settle();
+}
+
+void RowIterator::next_for(std::span<const model::KeyRange> items) {
+  STATOR_ASSERT(valid_ && options_.forward && !items.empty(), "next_for() moves forwards, and looks for something");
+  const std::string run = next_run_of_expiry_rows(key_, items);
+  for (int step = 0; step < kStepsPerSeek; ++step) {
+    next();
+    if (!valid_ || key_ >= run) return;
+  }
+  for (Cursor& cursor : cursors_) {
+    while (cursor.valid() && cursor.key() < run) cursor.next(/*forward=*/true);
+  }
+  if (disk_->valid() && disk_->key() < run) disk_->skip_to(run);  // All expiry rows are in one stripe.
   settle();
 }
 

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,6 +58,9 @@ class RowIterator {
   std::string_view key() const;
   std::string_view value() const { return applied_ ? std::string_view(**applied_) : disk_->value(); }
   void next();
+  // Like next(), but among expiry rows it may pass over those of items outside `items`. The caller still has to check each row,
+  // so one step never takes long. REQUIRES: the iterator moves forwards, and `items` are in order and not empty.
+  void next_for(std::span<const model::KeyRange> items);
   Result<void> status() const;
 
  private:

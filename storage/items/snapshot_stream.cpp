@@ -195,7 +195,7 @@ Result<bool> SnapshotReader::find_row() {
     // The other half of a split may have rows between those of this one.
     while (iterator_ && iterator_->valid()) {
       if (own_key(state_, model::kRowKinds[next_kind_ - 1].kind, iterator_->key())) return true;
-      iterator_->next();
+      iterator_->next_for({&state_.applied.range, 1});
     }
     if (iterator_) {
       if (auto status = iterator_->status(); !status) return Failure(std::move(status.error()));
