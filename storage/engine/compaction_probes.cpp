@@ -5,12 +5,15 @@
 #include <thread>
 
 #include "os/random.h"
+#include "storage/engine/buffer_sizes.h"
 #include "storage/engine/key_layout.h"
 
 namespace stator::storage {
 namespace {
 
 constexpr int kReadsPerProbe = 512;  // enough for a table of 8 MiB; those of a larger one's pieces add up
+// A discarded table has a single piece, whose two ends are the same key. A table may exceed its size by one row.
+constexpr int kReadsPerDiscardProbe = kTableFileBytesMax / 16384 / 2 + 32;
 // A round moves a table down by one of seven levels. The limits are for a database that other writes keep compacting.
 constexpr int kProbeRoundsMax = 12;
 constexpr std::chrono::milliseconds kProbeRoundTimeout{250};
@@ -56,7 +59,7 @@ bool CompactionProbes::probe() {
   if (piece.required || stripe.approximate_bytes(piece.keys.from, piece.keys.to) != 0) {
     const uint64_t before = bytes_compacted_by(stripe);
     for (const std::string& key : {key_near(piece.keys.from, 'b'), key_near(piece.keys.to, 'b')}) {
-      for (int i = 0; i < kReadsPerProbe; ++i) {
+      for (int i = 0; i < (piece.table.empty() ? kReadsPerProbe : kReadsPerDiscardProbe); ++i) {
         if (!stripe.get(key)) return false;  // the damage is left to the scrub and the operator
       }
     }

@@ -47,7 +47,8 @@ bool CompactionScheduler::is_next(size_t database, Clock::time_point now) const 
   // A flush waits for the writer, so a compaction for which the writer waits must never wait for a flush.
   const bool stops_writers = databases_[database].need.level0_files >= kLevel0FilesStopping;
   const size_t places_taken = stops_writers ? running_ - flushes_ : running_ + claims_;
-  return places_taken < limits_.concurrent && first == database;
+  const bool has_extra_place = databases_[database].need.may_take_extra_place && claims_ == 0;
+  return places_taken < limits_.concurrent + (has_extra_place ? 1 : 0) && first == database;
 }
 
 // A lower priority would not do: an unprivileged thread cannot take it back, and would be kept waiting with LevelDB's mutex.
@@ -55,8 +56,11 @@ bool CompactionScheduler::yield(size_t database) {
   constexpr std::chrono::milliseconds kSpreadingPause{1};  // for 64 KiB
   os::MutexLock lock(mutex_);
   const auto is_behind = [this](size_t one) REQUIRES(mutex_) { return databases_[one].need.level0_files >= kLevel0FilesBehind; };
-  if (stopped_ || demand_ > 0 || claims_ > 0 || is_behind(database) || std::ranges::any_of(waiting_, is_behind)) return false;
-  if (flushes_ == 0 && Clock::now() < spread_until_) {
+  if (stopped_ || demand_ > 0 || claims_ > 0) return false;
+  // The extra compaction is meant to use idle time, so it yields although it is behind.
+  const bool is_extra = databases_[database].is_extra;
+  if (!is_extra && (is_behind(database) || std::ranges::any_of(waiting_, is_behind))) return false;
+  if (!is_extra && flushes_ == 0 && Clock::now() < spread_until_) {
     changed_.wait_for(lock, kSpreadingPause);
     return true;
   }
@@ -121,6 +125,7 @@ void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& 
 
   const bool counted = !is_urgent();
   const bool optional = counted && !self.need.over_size && demand_ == 0;
+  self.is_extra = counted && running_ - flushes_ >= limits_.concurrent;
   running_ += counted ? 1 : 0;
   self.compacting = counted;
   self.hurrying = !counted;
@@ -131,6 +136,7 @@ void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& 
   running_ -= counted ? 1 : 0;
   self.compacting = false;
   self.hurrying = false;
+  self.is_extra = false;
   if (optional) {
     optional_running_ = false;
     const std::chrono::microseconds rest(bytes * 1'000'000 / limits_.optional_bytes_per_second);

@@ -32,6 +32,8 @@ inline constexpr int kLevel0FilesStopping = 12;
 struct CompactionNeed {
   bool over_size = false;
   int level0_files = 0;
+  // A compaction waits for the disk for a third of its time, so one more may run while writers are slowed down.
+  bool may_take_extra_place = false;
 };
 
 struct CompactionLimits {
@@ -73,6 +75,7 @@ class CompactionScheduler {
     CompactionNeed need;
     bool compacting = false;  // with work that was not urgent
     bool hurrying = false;    // with work that was
+    bool is_extra = false;    // its compaction runs beyond CompactionLimits::concurrent
   };
   bool is_due(size_t database, Clock::time_point now) const REQUIRES(mutex_);
   bool is_next(size_t database, Clock::time_point now) const REQUIRES(mutex_);

@@ -5,6 +5,9 @@
 #include <map>
 #include <utility>
 
+#include "storage/engine/block_size.h"
+#include "storage/engine/buffer_sizes.h"
+#include "storage/engine/compaction_need.h"
 #include "storage/engine/fork_join.h"
 #include "storage/engine/key_layout.h"
 #include "storage/engine/stripe.h"
@@ -75,6 +78,20 @@ uint64_t StripedEngine::spare_bytes(const std::function<uint64_t(const Engine&)>
   uint64_t spare = engines_.front()->free_bytes();
   for (const uint64_t need : needs) spare -= std::min(spare, need);
   return spare;
+}
+
+CompactionNeed StripedEngine::prepare_compaction(size_t stripe) const {
+  const Engine& engine = *engines_[stripe];
+  // A store in memory has a single stripe, and no room for more dead entries.
+  if (stripes() == 1) return {engine.is_over_size(), engine.level0_files()};
+  const std::vector<Engine::Level> levels = engine.levels();
+  uint64_t bytes = 0;
+  for (const Engine::Level& level : levels) bytes += level.bytes;
+  set_block_bytes_of_this_thread(block_bytes_for(bytes * stripes(), table_cache_->bytes_max()));
+  CompactionNeed need = compaction_need_of(levels);
+  // spare_bytes() keeps no room for the extra place, since a nearly full disk can do without it.
+  need.may_take_extra_place = need.level0_files >= kLevel0FilesBehind && spare_bytes() > engine.room_for_compaction(0);
+  return need;
 }
 
 // The memory table must end with a write that all stripes have.

@@ -25,6 +25,7 @@
 
 namespace stator::storage {
 
+struct CompactionNeed;
 class CompactionScheduler;
 class EmptyRanges;
 class ForkJoin;
@@ -109,6 +110,8 @@ class StripedEngine {
   class Recovery;
   // Runs the step for all stripes on up to `width` threads of `threads`, and returns the first error.
   Result<void> for_each(ForkJoin& threads, size_t width, const std::function<Result<void>(size_t)>& step) const;
+  // Called on the stripe's background thread, before work that is not urgent. It also sets the size of new blocks.
+  CompactionNeed prepare_compaction(size_t stripe) const;
   Result<void> write_memory_table(size_t stripe);
   size_t width_for_waiting() const;
 

@@ -6,7 +6,6 @@
 #include "leveldb/cache.h"
 #include "model/assert.h"
 #include "storage/engine/buffer_sizes.h"
-#include "storage/engine/compaction_need.h"
 #include "storage/engine/fork_join.h"
 #include "storage/engine/key_layout.h"
 #include "storage/engine/lost_rows.h"
@@ -30,11 +29,11 @@ Result<void> create_stripe_folders(FileSystem& files, const std::string& path, s
   return {};
 }
 
-EngineOptions share_of(EngineOptions totals, size_t stripe, size_t count) {
+EngineOptions share_of(EngineOptions totals, size_t stripe, size_t count, uint64_t stripe_bytes) {
   // Stripes fill at the same rate. With buffers from 3/4 to 5/4 of the mean they are not all written out at the same moment.
   if (count > 1)
     totals.write_buffer_bytes = totals.write_buffer_bytes / count * (3 * (count - 1) + 2 * stripe) / (4 * (count - 1));
-  totals.table_bytes = std::max<size_t>(totals.table_bytes, table_file_bytes_for(totals.write_buffer_bytes));
+  totals.table_bytes = std::max<size_t>(totals.table_bytes, table_file_bytes_for(totals.write_buffer_bytes, stripe_bytes));
   // LevelDB uses this number only if it cannot be given the shared cache.
   const uint64_t affordable = totals.open_table_bytes / open_table_bytes_for(totals.table_bytes);
   totals.open_files_max = static_cast<int>(std::min<uint64_t>(totals.open_files_max, affordable) / count);
@@ -168,7 +167,8 @@ class StripedEngine::Recovery {
   Result<uint64_t> open(size_t number) {
     Stripe& stripe = *engine_.stripes_[number];
     if (!stripe.is_open()) {
-      auto opened = stripe.open(files_, paths_[number], share_of(totals_, number, paths_.size()), observer_);
+      const EngineOptions options = share_of(totals_, number, paths_.size(), found_[number].report.table_bytes);
+      auto opened = stripe.open(files_, paths_[number], options, observer_);
       if (!opened) return Failure(std::move(opened.error()));
     }
     auto row = stripe.engine().get(write_mark_key());
@@ -200,12 +200,7 @@ Result<std::unique_ptr<StripedEngine>> StripedEngine::open(FileSystem& files, co
   if (auto recovered = Recovery(*engine, files, std::move(paths), totals, observer).run(options.as_they_are); !recovered)
     return Failure(std::move(recovered.error()));
   for (const auto& stripe : engine->stripes_) engine->engines_.push_back(&stripe->engine());
-  engine->scheduler_->start([&engines = engine->engines_](size_t stripe) {
-    const Engine& one = *engines[stripe];
-    // A store in memory has a single stripe, and no room for more dead entries.
-    if (engines.size() == 1) return CompactionNeed{one.is_over_size(), one.level0_files()};
-    return compaction_need_of(one.levels());
-  });
+  engine->scheduler_->start([&opened = *engine](size_t stripe) { return opened.prepare_compaction(stripe); });
   return engine;
 }
 

@@ -47,6 +47,7 @@ class WalCheck {
     remove_temporary_files();
     if (!files_.FileExists(path_ + "/CURRENT")) return without_current();
     if (auto manifest = check_manifest(); !manifest) return Failure(std::move(manifest.error()));
+    for (const auto& [number, table] : manifest_.tables) report_.table_bytes += table.bytes;
     if (auto logs = check_logs(); !logs) return Failure(std::move(logs.error()));
     return report_;
   }

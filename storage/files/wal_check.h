@@ -38,6 +38,7 @@ struct WalReport {
   uint64_t cut_bytes = 0;     // dropped from the log with the first bad record
   uint64_t dropped_logs = 0;  // later logs, removed
   uint64_t mended_bits = 0;   // put right
+  uint64_t table_bytes = 0;   // of the files that the MANIFEST lists
   std::string detail;         // what was found, for the log; empty where all was well
   struct Numbers {
     uint64_t first = 0;

@@ -15,7 +15,7 @@ constexpr uint64_t kHourOfBytes = 3600;  // at the rate of one byte a second
 class CompactionSchedulerTest : public testing::Test {
  protected:
   CompactionSchedulerTest() {
-    scheduler_.start([this](size_t database) { return CompactionNeed{database < kOptional, level0_files_}; });
+    scheduler_.start([this](size_t database) { return CompactionNeed{database < kOptional, level0_files_, extra_place_}; });
   }
   std::future<void> submit(size_t database, uint64_t bytes = 0) {
     return std::async(std::launch::async, [this, database, bytes] { scheduler_.run(database, [bytes] { return bytes; }); });
@@ -26,6 +26,7 @@ class CompactionSchedulerTest : public testing::Test {
 
   static constexpr size_t kOptional = 2;  // the databases below it are over their size
   std::atomic<int> level0_files_ = 0;
+  std::atomic<bool> extra_place_ = false;
   CompactionScheduler scheduler_{
       3, {.concurrent = 1, .optional_bytes_per_second = 1, .optional_postponement = std::chrono::hours(1)}};
 };
@@ -43,6 +44,24 @@ TEST_F(CompactionSchedulerTest, OnlyUrgentWorkRunsBesideACompaction) {
     return uint64_t{0};
   });
   second.get();
+}
+
+TEST_F(CompactionSchedulerTest, OneMoreCompactionRunsWhileWritersAreSlowedDownAndYields) {
+  level0_files_ = kLevel0FilesBehind;
+  extra_place_ = true;
+  std::future<void> third;
+  const auto second = [&] {
+    EXPECT_FALSE(scheduler_.yield(0));
+    EXPECT_TRUE(scheduler_.yield(1));
+    third = submit(kOptional);
+    EXPECT_TRUE(is_waiting(third));
+    return uint64_t{0};
+  };
+  scheduler_.run(0, [&] {
+    scheduler_.run(1, second);
+    return uint64_t{0};
+  });
+  third.get();
 }
 
 // The flushes after a DeleteTable once left all stripes compacting at the same time, which filled the disk.
