@@ -5,6 +5,7 @@ import sys
 
 from comparison import (
     application,
+    beyond_memory,
     cluster,
     docs,
     fill,
@@ -26,7 +27,7 @@ MEASURE = {
     "application": application.measure,
     "patterns": patterns.measure,
     "scale": scale.measure,
-    "beyond_memory": scale.measure_beyond_memory,
+    "beyond_memory": beyond_memory.measure,
 }
 
 

@@ -17,13 +17,13 @@ CONNECTIONS = 16
 RETRY_PAUSE_S = 0.02
 
 
-def batches(item: dict[str, Any], items: int, tables: list[str], noise: str) -> Iterator[str]:
-    """The bodies that put items 0 to items - 1, with key k in table k % len(tables). The item has a KEY, and then a VALUE or NOISE."""
+def batches(item: dict[str, Any], items: int, tables: list[str], noise: str, start: int = 0) -> Iterator[str]:
+    """The bodies that put the items from `start` to items - 1, which go to the tables in turn. The item has a KEY, and then a VALUE or NOISE."""
     put = json.dumps({"PutRequest": {"Item": item}})
     before, _, between, varying, after = re.split(f"({work.KEY}|{work.VALUE}|{work.NOISE}+)", put)
     chance, length = random.Random(0).random, len(varying)
     for number, table in enumerate(tables):
-        keys = range(number, items, len(tables))
+        keys = range(start + number, items, len(tables))
         for first in range(0, len(keys), work.BATCH):
             puts = []
             for key in keys[first : first + work.BATCH]:

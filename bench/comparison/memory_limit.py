@@ -23,13 +23,12 @@ class Version:
     """The names of a group's files."""
 
     limit: str
-    usage: str
     swap: str  # 0 keeps the group out of swap
     inherited: tuple[str, str]  # a file of the parent, and the word that it has if the parent's limits cover its children
 
 
-V1 = Version("memory.limit_in_bytes", "memory.usage_in_bytes", "memory.swappiness", ("memory.use_hierarchy", "1"))
-V2 = Version("memory.max", "memory.current", "memory.swap.max", ("cgroup.subtree_control", "memory"))
+V1 = Version("memory.limit_in_bytes", "memory.swappiness", ("memory.use_hierarchy", "1"))
+V2 = Version("memory.max", "memory.swap.max", ("cgroup.subtree_control", "memory"))
 
 
 def own_group(proc: pathlib.Path, wanted: str = "memory") -> tuple[pathlib.Path, Version]:
@@ -74,15 +73,3 @@ class MemoryLimit:
     def around(self, command: Sequence[str]) -> list[str]:
         """The command, run inside the group from its first allocation on."""
         return ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(self._folder / "cgroup.procs"), *command]
-
-    def used_bytes(self) -> int:
-        return int((self._folder / self._version.usage).read_text())
-
-
-def evict(folder: pathlib.Path) -> None:
-    """Drops the folder's files from the page cache. A page that is cached already would not count towards a new group's limit."""
-    for path in folder.rglob("*"):
-        if path.is_file():
-            with path.open("rb") as file:
-                os.fdatasync(file.fileno())
-                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)

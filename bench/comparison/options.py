@@ -13,10 +13,12 @@ from comparison import peers, results, shared, work
 BUILT = shared.ROOT / "build/release/stator"  # made where it is missing
 # By part: the servers that can take part, and those that do unless --only names others.
 ORDERS = {"large": ["stator", "dynamodb-local", "dynoxide", "etcd"], "application": ["stator", "dynamodb-local", "dynoxide"]}
-ORDERS["patterns"] = ORDERS["application"]
+ORDERS |= {"patterns": ORDERS["application"], "beyond_memory": ORDERS["large"]}
 POSSIBLE = ORDERS | {"fill": [name for name in peers.NAMES if name != "redis"], "cluster": ["stator", "etcd"]}
 USUAL = POSSIBLE | {"rates": ["stator", "dynalite", "dynamodb-local", "dynoxide", "etcd"], "fill": ["stator", "etcd"]}
-SECONDS = {"fill": results.FILL_INTERVAL_S, "large": 20, "application": 10}
+USUAL["beyond_memory"] = USUAL["fill"]
+SECONDS = {"fill": results.FILL_INTERVAL_S, "large": 20, "application": 10, "beyond_memory": 5}
+ITEMS = {"large": 500_000, "beyond_memory": 10_000_000}
 
 
 def some_of(known: Sequence[str]) -> Callable[[str], list[str]]:
@@ -88,7 +90,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
         "application": "puts to a table with two global indexes, a stream, recovery and a trigger, on three processes",
         "patterns": "a job queue, a leaderboard and five more access patterns, as their history grows; 4 minutes",
         "scale": "Stator alone, with more items, tables, partitions and threads",
-        "beyond_memory": "Stator alone, with a table of ten times its memory, in a cgroup if one can be made",
+        "beyond_memory": "a table that grows to --items items [10000000] under a memory limit, beside etcd and RocksDB's db_bench; needs root",
         "redraw": "measure nothing; write the docs from bench/results",
     }.items():
         parts.add_argument(f"--{part.replace('_', '-')}", dest="part", action="store_const", const=part, help=meaning)
@@ -107,7 +109,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
     extent.add_argument("--full", action="store_true", help="all peers and sizes, with 32 and 128 connections: 40 minutes; --scale: smaller steps too")
     extent.add_argument("--quick", action="store_true", help="all work and peers in 2 rounds of 1 s, on 2000 items of 1 KB: under 5 minutes")
     add_common(parser)
-    orders = parser.add_argument_group("with --large, --application or --patterns")
+    orders = parser.add_argument_group("with --large, --application, --patterns or --beyond-memory")
     orders.add_argument("--baseline", type=lambda text: pathlib.Path(text).resolve(), metavar="PATH", help="another build, instead of the peers")
     orders.add_argument("--keep", type=lambda text: pathlib.Path(text).resolve(), metavar="FOLDER", help="keeps what --large loads for later runs")
     scale = parser.add_argument_group("with --scale")
@@ -116,7 +118,9 @@ def parser_of_compare() -> argparse.ArgumentParser:
     scale.add_argument("--partitions-max", type=at_least(1), default=1000, metavar="N", help="[1000]")
     scale.add_argument("--threads-max", type=at_least(1), default=16, metavar="N", help="[16]")
     beyond = parser.add_argument_group("with --beyond-memory")
-    beyond.add_argument("--memory-mib", type=at_least(64), default=128, metavar="N", help="the server's --memory, and its limit [128]")
+    beyond.add_argument("--memory-mib", type=at_least(64), default=512, metavar="N", help="Stator's --memory, and each server's limit [512]")
+    beyond.add_argument("--item-bytes", type=at_least(100), default=1000, metavar="N", help="[1000]")
+    beyond.add_argument("--growth", type=at_least(2), default=10, metavar="N", help="the table is also measured at one Nth of its size [10]")
     return parser
 
 
@@ -131,7 +135,7 @@ def fill_in_defaults(options: argparse.Namespace) -> None:
     connections = [number for word in options.connections or [] for number in word]
     options.connections = connections or ([32, 128] if full else [32])
     options.sizes = options.sizes or ([1000] if quick else list(work.SIZES) if full else [100, 1000])
-    options.items = options.items or (2000 if quick else 500_000 if options.part == "large" else 10_000)
+    options.items = options.items or (2000 if quick else ITEMS.get(options.part, 10_000))
 
 
 def why_refused(options: argparse.Namespace) -> str | None:
@@ -140,7 +144,7 @@ def why_refused(options: argparse.Namespace) -> str | None:
     if not options.binary.exists() and options.binary != BUILT.resolve():
         return f"there is no {options.binary}"
     if options.baseline and (options.part not in ORDERS or options.write_docs):
-        return "--baseline needs --large, --application or --patterns, and is not published"
+        return "--baseline needs --large, --application, --patterns or --beyond-memory, and is not published"
     if options.baseline and not options.baseline.exists():
         return f"there is no {options.baseline}"
     if options.keep and options.part != "large":

@@ -57,10 +57,10 @@ class Server:
             time.sleep(SETTLE_STEP_S)
             busy = (self.process.processor_seconds() - before) / SETTLE_STEP_S
 
-    def disk_bytes(self) -> int:
+    def disk_bytes(self, files: str = "*") -> int:
         """What its data takes of the disk."""
         total = 0
-        for path in self.data.rglob("*"):
+        for path in self.data.rglob(files):
             try:
                 total += path.stat().st_blocks * 512
             except FileNotFoundError:  # it was deleted just now

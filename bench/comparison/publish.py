@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from comparison import (
     application,
     background_report,
+    beyond_memory,
     chart,
     cluster,
     cluster_size,
@@ -40,7 +41,7 @@ SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "application": ("bench/compare, application", application.text),
     "patterns": ("bench/compare, patterns", patterns.text),
     "scale": ("bench/compare, scale", scale.text),
-    "beyond_memory": ("bench/compare, beyond-memory", scale.text_beyond_memory),
+    "beyond_memory": ("bench/compare, beyond-memory", beyond_memory.text),
     "cluster": ("bench/compare, cluster", cluster.text),
     "cluster_size": ("bench/cluster_size.py", cluster_size.text),
     "scale_out": ("bench/scale_out.py", scale_out.text),

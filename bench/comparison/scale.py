@@ -1,22 +1,19 @@
-"""Stator beside itself: with more items, tables, partitions and threads, or with a table that is far larger than its memory."""
+"""Stator beside itself: with more items, tables, partitions and threads."""
 
 from __future__ import annotations
 
 import argparse
-import contextlib
 import dataclasses
 import functools
 import http.client
-import json
 import pathlib
 import random
 import statistics
 import time
 from collections.abc import Callable, Sequence
 
-from comparison import bulk, data, load, memory_limit, peers, tables, work
-from comparison.memory_limit import MemoryLimit
-from comparison.peers import Peer, Server
+from comparison import bulk, data, load, peers, tables, work
+from comparison.peers import Server
 from comparison.process import Failed, say
 from comparison.results import Raw
 from comparison.statistic import Sample, middle, ratio
@@ -24,7 +21,6 @@ from comparison.statistic import Sample, middle, ratio
 SIZE = 100
 ITEMS = 10_000
 KINDS = ("get", "put")  # in this order, so that gets find the items on the disk and not in the write buffers
-TIMES_MEMORY = 10
 PARTITIONS_PER_TABLE_MAX = 50  # the server takes up to 64
 COMPACTION_MAX_S = 30.0  # after the load
 
@@ -35,7 +31,6 @@ class Setting:
     items: int = ITEMS
     tables: int = 1
     more: tuple[str, ...] = ()  # of the server's command line
-    incompressible: bool = False  # items of work.FILL_SIZE random bytes, instead of SIZE
 
 
 def settings(chosen: argparse.Namespace) -> list[Setting]:
@@ -54,13 +49,6 @@ def settings(chosen: argparse.Namespace) -> list[Setting]:
     return found + [Setting(f"`--http-threads {count}`", few, more=("--http-threads", str(count))) for count in steps(chosen.threads_max, 1, 2, 4, 8)]
 
 
-def requests(kind: str, setting: Setting) -> list[work.Template]:
-    table = data.MANY + work.TABLE
-    if kind == "put" and setting.incompressible:
-        return [work.Template(1, "/", "PutItem", json.dumps({"Item": work.random_item(work.KEY), "TableName": table}))]
-    return work.dynamodb(kind, SIZE, table)
-
-
 class Scale:
     """Each setting has a folder, which is filled once; in each round a server is started on each in turn."""
 
@@ -76,28 +64,23 @@ class Scale:
         peers.install(self._peer)
         for setting in compared:
             self._found[setting] = {"title": setting.title, "starts": [], "memory": [], **{kind: [] for kind in KINDS}}
-            self._try(self._peer, setting, self._fill)
+            self._try(setting, self._fill)
 
-    def measure(self, flags: Sequence[str] = (), limit: MemoryLimit | None = None) -> tuple[Raw, list[str]]:
-        """Each figure of each round, and why something is missing. The fill had neither `flags` nor the limit."""
-
-        def command(folder: pathlib.Path, port: int) -> list[str]:
-            words = [*self._peer.command(folder, port), *flags]
-            return limit.around(words) if limit else words
-
+    def measure(self) -> tuple[Raw, list[str]]:
+        """Each figure of each round, and why something is missing."""
         order = random.Random(self._chosen.seed)
         for number in range(1, self._chosen.rounds + 1):
             for setting in order.sample(list(self._found), len(self._found)):
-                self._try(dataclasses.replace(self._peer, command=command), setting, functools.partial(self._measure, number, limit))
+                self._try(setting, functools.partial(self._measure, number))
         raw = {"rounds": self._chosen.rounds, "seconds": self._chosen.seconds, "connections": self._chosen.connections[0]}
         return raw | {"work": list(self._found.values())}, self._reasons
 
-    def _try(self, peer: Peer, setting: Setting, step: Callable[[Server, Setting], None]) -> None:
+    def _try(self, setting: Setting, step: Callable[[Server, Setting], None]) -> None:
         """On a server of this setting, which is stopped then. After a failure, the setting is published as failed."""
         if self._found[setting].get("failed"):
             return
         try:
-            server = Server(peer, self._folder / setting.title, *setting.more)
+            server = Server(self._peer, self._folder / setting.title, *setting.more)
             try:
                 step(server, setting)
             finally:
@@ -110,8 +93,7 @@ class Scale:
     def _fill(self, server: Server, setting: Setting) -> None:
         begun, names = time.monotonic(), [data.table_of_many(number) for number in range(setting.tables)]
         data.each(functools.partial(data.create, data.Caller(server.port)), names)
-        item = work.random_item(work.KEY) if setting.incompressible else work.item(SIZE)
-        bulk.load(server.port, bulk.batches(item, setting.items, names, self._noise.read_text()))
+        bulk.load(server.port, bulk.batches(work.item(SIZE), setting.items, names, self._noise.read_text()))
         say(f"{setting.title}: filled in {time.monotonic() - begun:.0f} s")
         server.stop()
         # A start writes what the load left in the write buffers into table files. That belongs to the load, as do the compactions.
@@ -122,7 +104,7 @@ class Scale:
         finally:
             server.stop()
 
-    def _measure(self, number: int, limit: MemoryLimit | None, server: Server, setting: Setting) -> None:
+    def _measure(self, number: int, server: Server, setting: Setting) -> None:
         found, chosen = self._found[setting], self._chosen
         found["starts"].append(server.start_seconds)
         server.settle()
@@ -131,32 +113,16 @@ class Scale:
             for run in range(2):
                 seed = chosen.seed + 4 * number + 2 * place + run
                 offered = load.Load(chosen.seconds, chosen.connections[0], setting.items, seed, self._noise)
-                sample = load.run_wrk(server, requests(kind, setting), offered, "uniform", setting.tables)
+                sample = load.run_wrk(server, work.dynamodb(kind, SIZE, data.MANY + work.TABLE), offered, "uniform", setting.tables)
             found[kind].append(dataclasses.asdict(sample))
             say(f"  {number}/{chosen.rounds} {setting.title:<30} {kind} {sample}")
-        found["memory"].append(limit.used_bytes() if limit else server.process.memory_bytes())
+        found["memory"].append(server.process.memory_bytes())
 
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list[str]]:
     scale = Scale(chosen, folder)
     scale.fill(settings(chosen))
     return scale.measure()
-
-
-def measure_beyond_memory(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list[str]]:
-    """The table is loaded with all of the machine's memory, which is several times as fast."""
-    memory, limit, no_limit = chosen.memory_mib * tables.MIB, None, ""
-    scale = Scale(chosen, folder)
-    scale.fill([Setting(f"{items:,} items", items, incompressible=True) for items in (ITEMS, TIMES_MEMORY * memory // work.FILL_SIZE)])
-    with contextlib.ExitStack() as stack:
-        try:
-            limit = stack.enter_context(contextlib.closing(MemoryLimit(memory)))
-            memory_limit.evict(folder)
-        except memory_limit.Unavailable as reason:
-            no_limit = str(reason)
-            say(f"no cgroup could be made: {no_limit}")
-        raw, reasons = scale.measure(["--memory", f"{chosen.memory_mib}MB"], limit)
-    return raw | {"memory_mib": chosen.memory_mib, "no_limit": no_limit}, reasons
 
 
 def cells_of(one: Raw, first: Raw) -> list[str]:
@@ -179,14 +145,4 @@ def text(raw: Raw) -> str:
     return (
         "Each row differs from the first in one respect. The number in brackets is its rate divided by the first row's. Requests for "
         f"random items of {SIZE} B arrive on {raw['connections']} connections, and each round follows a restart and a warm-up.\n\n{table_of(raw)}"
-    )
-
-
-def text_beyond_memory(raw: Raw) -> str:
-    limit = "A cgroup limits the server and its page cache to that much memory."
-    if raw["no_limit"]:
-        limit = f"**No cgroup could be made** ({raw['no_limit']}), so the page cache may hold the whole table."
-    return (
-        f"The server runs with `--memory {raw['memory_mib']}MB`. {limit} The larger table is {TIMES_MEMORY} times the size of the memory, "
-        f"and is loaded beforehand with 1 KB items that do not compress. The rounds are too short to show a sustained rate of puts.\n\n{table_of(raw)}"
     )

@@ -14,6 +14,7 @@ import pytest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 from comparison import (
+    beyond_memory,
     bulk,
     chart,
     cluster,
@@ -225,11 +226,18 @@ def test_a_loss_is_against_the_best_server_that_was_measured():
     assert row.endswith("| 900 | 200 (etcd) |")
 
 
-def test_a_failed_setting_and_a_missing_limit_are_published():
+def test_a_failed_setting_is_published():
     rows = [{"title": "t", "get": rounds(rate), "put": rounds(100), "starts": [1], "memory": [1], "disk": 1} for rate in (1000, 600)]
-    raw = {"command": "c", "rounds": 1, "seconds": 2, "memory_mib": 64, "no_limit": "why", "work": [*rows, {"title": "u", "failed": True}]}
-    for expected in ("| t | 600 (0.60) | 100 (1.00) |", "| u | failed |", "No cgroup could be made** (why)"):
-        assert expected in scale.text_beyond_memory(raw)
+    raw = {"command": "c", "rounds": 1, "seconds": 2, "connections": 32, "work": [*rows, {"title": "u", "failed": True}]}
+    for expected in ("| t | 600 (0.60) | 100 (1.00) |", "| u | failed |"):
+        assert expected in scale.text(raw)
+
+
+def test_a_server_that_fails_beyond_memory_keeps_its_figures():
+    run = {"title": "etcd", "sizes": [{"items": 1000, "get": rounds(700)}], "failed_after": 4000}
+    written = beyond_memory.text({"servers": {"etcd": run}, "memory_mib": 64, "item_bytes": 100, "connections": 32})
+    for expected in ("| Gets per second | 700 |", "| Overwrites per second | - |", "etcd failed with more than 4,000 items."):
+        assert expected in written
 
 
 def test_a_bulk_load_puts_each_key_once_into_the_table_where_it_is_read():
