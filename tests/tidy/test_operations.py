@@ -1,8 +1,10 @@
 """Each operation of the registry is told of in docs/reference/compatibility.md and is called by a client test."""
 
 import re
+import runpy
 
-from source_tree import files, text
+from source_tree import ROOT, files, text
+from test_model import registry
 
 REGISTRY = "api/registry/registry.cpp"
 COMPATIBILITY = "docs/reference/compatibility.md"
@@ -23,9 +25,9 @@ def test_the_list_is_sorted_and_each_is_once():
     assert operations() == sorted(set(operations()))
 
 
-def test_each_has_its_part_of_the_compatibility_page():
-    table = text(COMPATIBILITY).split("\n## Operations\n")[1]
-    assert re.findall(r"^\| \[?(\w+)", table, re.M)[1:] == operations()
+def test_the_table_of_the_compatibility_page_is_current():
+    page = runpy.run_path(str(ROOT / "api/registry/operation_reference.py"))["page"]
+    assert text(COMPATIBILITY).splitlines() == page(registry()).splitlines(), "run: python3 api/registry/operation_reference.py"
 
 
 def test_each_is_called_by_a_client_test():

@@ -1,22 +1,11 @@
-// Goal: one list of operations, sound in itself, and each of its entries documented.
+// Goal: one list of operations, sound in itself.
 #include "api/registry/registry.h"
-#include "tests/test_data.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
 #include <set>
-#include <sstream>
 
 namespace stator::api {
 namespace {
-
-std::string compatibility_page() {
-  std::ifstream file(std::filesystem::path(test_data()) / "../../docs/reference/compatibility.md");
-  std::stringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
 
 TEST(Registry, IsSortedAndFindsEachOperation) {
   EXPECT_TRUE(std::ranges::is_sorted(operations(), {}, &Operation::name));
@@ -25,22 +14,6 @@ TEST(Registry, IsSortedAndFindsEachOperation) {
   EXPECT_EQ(find_operation("putItem"), nullptr);
   EXPECT_EQ(find_operation("PutItem2"), nullptr);
   EXPECT_EQ(find_operation("ZZZ"), nullptr);
-}
-
-// docs/reference/compatibility.md ends with a table in which the row of each operation names each member of its input.
-TEST(Registry, EachOperationAndMemberIsDocumented) {
-  const std::string page = compatibility_page();
-  const size_t table = page.find("\n## Operations\n");
-  ASSERT_NE(table, std::string::npos);
-  for (const Operation* operation : operations()) {
-    const std::string name(operation->name());
-    const size_t from = std::min(page.find("| " + name + " |", table), page.find("| [" + name + "]", table));
-    ASSERT_NE(from, std::string::npos) << name;
-    const std::string row = page.substr(from, page.find('\n', from) - from);
-    for (const Member& member : operation->input().members())
-      EXPECT_NE(row.find("`" + std::string(member.name) + "`"), std::string::npos)
-          << operation->name() << " " << member.name;
-  }
 }
 
 void check_shape(const Shape& shape, std::set<const Shape*>& seen) {
