@@ -175,6 +175,17 @@ struct Report {
   disk @8 :Disk;                   # in a complete report, if the sender has one
   running @9 :Bool;                # the sender has not begun to shut down; in a complete report
   idleMembers @10 :List(UInt64);   # hashes of their ids, ascending (consumers/idle_members.h); in a complete report
+  limits @11 :List(LimitUse);      # of the throttled tables that are in use; in a report that has nothing else
+
+  struct LimitUse {                # cluster/wire/limit_use.h
+    table @0 :UInt64;
+    index @1 :UInt16;
+    writes @2 :Bool;
+    rate @3 :UInt64;
+    halfUnits @4 :UInt64;
+    ageMicros @5 :UInt64;
+    level @6 :Int64;
+  }
 
   struct Disk {                    # cluster/wire/disk_usage.h
     sizeBytes @0 :UInt64;

@@ -120,6 +120,10 @@ void PeerTable::record_leases(model::NodeId peer, const std::set<std::string>& j
   });
 }
 
+void PeerTable::record_limits(model::NodeId peer, const std::shared_ptr<const cluster::LimitReport>& report) {
+  update(peer, [&](PeerState& state) { state.limits = report; });
+}
+
 void PeerTable::record_settings(model::NodeId peer, const PeerState::Settings& settings) {
   update(peer, [&](PeerState& state) { state.settings = settings; });
 }

@@ -14,6 +14,7 @@
 #include "cluster/metadata/cluster_state.h"
 #include "cluster/metadata/crash_history.h"
 #include "cluster/wire/health_report.h"
+#include "cluster/wire/limit_use.h"
 #include "cluster/wire/load_report.h"
 #include "cluster/wire/node_profile.h"
 #include "model/shared_map.h"
@@ -65,7 +66,8 @@ struct PeerState {
   cluster::CrashHistory history;
   cluster::PeerClock clock;
   std::optional<Settings> settings;
-  std::optional<int64_t> silent_since_millis;  // neither this node nor any connected peer has reached it since
+  std::optional<int64_t> silent_since_millis;          // neither this node nor any connected peer has reached it since
+  std::shared_ptr<const cluster::LimitReport> limits;  // its last report on throttled tables, or null
 
   // These outlast a reconnection, which a node with a hung disk causes on purpose, and expire unless they are repeated. Their
   // ages count the steps of their users, so nothing expires while this process is paused.
@@ -107,6 +109,7 @@ class PeerTable {
   void record_clock(model::NodeId peer, int64_t wall_micros, int64_t now_micros);
   void record_health(model::NodeId peer, const cluster::HealthReport& report);
   void record_leases(model::NodeId peer, const std::set<std::string>& jobs);
+  void record_limits(model::NodeId peer, const std::shared_ptr<const cluster::LimitReport>& report);
   void record_settings(model::NodeId peer, const PeerState::Settings& settings);
 
   // These are for periodic jobs.

@@ -123,6 +123,7 @@ struct Node::Parts {
   TableRequests tables;
   RequestForwarder forwarder;
   Throttle throttle;
+  ThroughputExchange throughput{view, throttle};
   Transport transport{storage.memory->replication};
   std::optional<Router> router;
   std::optional<LeaderReports> reports;
@@ -186,7 +187,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   p.damage.emplace(p.view, p.storage, *p.bootstrap, p.metadata);
   p.peers.emplace(
       PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, *p.bootstrap, p.metadata, *p.keeper, *p.graphs,
-                         p.delays, options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr},
+                         p.delays, p.throughput, options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr},
       p.works_in_place);
   export_node_metrics(p.metrics, p.view, p.storage, p.board);
   p.metrics.on_collect([&replicator = *p.replicator](monitoring::Scrape& out) { replicator.collect(out); });
@@ -247,6 +248,7 @@ void Node::tick(std::chrono::steady_clock::time_point now) {
     if (p.router->has_waiting_calls()) p.view.ticks.raise();
     p.view.barrier.tick(MetadataBarrier::Clock::now());
     p.replicas->tick_raft();
+    p.throughput.tick(now);
   }
   for (JobActor* actor : p.job_actors) actor->tick(now);
 }

@@ -138,8 +138,10 @@ void PeerHandler::peer_lost(model::NodeId peer) {
 void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::LinkBody body) {
   if (kind == static_cast<uint16_t>(cluster::FrameKind::kRaft)) return parts_.transport.receive(from.id, *body, batch_);
   if (kind == static_cast<uint16_t>(cluster::FrameKind::kReport)) {
-    if (const auto report = cluster::decode_report(*body); report.ok()) parts_.reports.receive(from.id, *report);
-    return;
+    auto report = cluster::decode_report(*body);
+    if (!report.ok()) return;
+    if (!report->limits.empty()) return parts_.throughput.receive(from.id, std::move(report->limits));
+    return parts_.reports.receive(from.id, *report);
   }
   if (kind == static_cast<uint16_t>(cluster::FrameKind::kHealth)) {
     if (const auto report = cluster::decode_health_report(*body); report.ok()) view_.peers.record_health(from.id, *report);

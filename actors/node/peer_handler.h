@@ -8,6 +8,7 @@
 #include "actors/node/forwarded_reads.h"
 #include "actors/node/health_keeper.h"
 #include "actors/node/leader_reports.h"
+#include "actors/node/throughput_exchange.h"
 #include "actors/replica/request_batch.h"
 #include "actors/replica/transport.h"
 #include "net/link/link.h"
@@ -32,6 +33,7 @@ class PeerHandler final : public net::LinkHandler {
     HealthKeeper& health;
     GraphHandover& graphs;
     DelayExchange& delays;
+    ThroughputExchange& throughput;
     monitoring::AuditLog* audit = nullptr;  // for operators' commands; null in tests
   };
   // `in_place`: the link's thread also does what follows from messages and writes (actors/replica/turn_pass.h).

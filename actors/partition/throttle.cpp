@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 
 #include "actors/runtime/clock.h"
 #include "cluster/items/split_point.h"
@@ -15,6 +16,31 @@ constexpr size_t kTablesPrunedFrom = 64;
 
 std::optional<cluster::KeySlice> slice_of_read(const Throttle::Read& read, std::string_view key) {
   return key.empty() ? std::nullopt : std::optional(cluster::slice_of_key(read.partition, key));
+}
+
+// Returns the reports of the other nodes that lead a partition of the table or of its indexes. Returns nothing if a partition
+// has no known leader, or one that has never reported, as those of earlier releases never do.
+std::optional<std::vector<const cluster::LimitReport*>> reports_of_leaders(const model::Table& table, const Routes& routes,
+                                                                           model::NodeId self,
+                                                                           const Throttle::ReportOf& report_of) {
+  std::set<model::NodeId> leaders;
+  const auto add_leaders = [&](const std::string& name) {
+    const cluster::TableRoute* parts = routes.map.find(name);
+    if (parts == nullptr) return;
+    for (const auto& partition : parts->partitions) {
+      const PartitionRoute* route = routes.route(partition->id);
+      leaders.insert(route != nullptr ? model::NodeId(route->leader.load()) : model::NodeId());
+    }
+  };
+  add_leaders(table.name);
+  for (const model::GlobalIndex& index : table.global_indexes) add_leaders(model::index_table_name(table.name, index.name));
+  leaders.erase(self);
+  std::vector<const cluster::LimitReport*> reports;
+  for (const model::NodeId leader : leaders) {
+    reports.push_back(report_of(leader));
+    if (reports.back() == nullptr) return std::nullopt;
+  }
+  return reports;
 }
 
 }  // namespace
@@ -108,9 +134,44 @@ std::shared_ptr<cluster::WriteLimits> Throttle::writes_of(model::PartitionId par
   return std::make_shared<Writes>(*this, partition, std::move(held));
 }
 
+std::vector<cluster::LimitUse> Throttle::exchange(const cluster::ClusterState& state, model::NodeId self,
+                                                  const ReportOf& report_of) {
+  const RoutesPtr routes = routes_();
+  std::vector<cluster::LimitUse> uses;
+  std::lock_guard lock(mutex_);
+  const uint64_t now = steady_micros();
+  // A lightly used table is kept although its buckets are full, because a peer needs this node's reports for its loans.
+  std::erase_if(tables_, [&](const auto& one) {
+    return now > one.second.used_at + cluster::kLimitReportValidMicros && one.second.limiter.idle(now);
+  });
+  for (auto& [id, known] : tables_) {
+    const model::Table* table = state.find(id);
+    if (table == nullptr || !routes) continue;
+    known.limiter.configure(*table, now);
+    if (const auto leaders = reports_of_leaders(*table, *routes, self, report_of)) known.limiter.renew_loans(*leaders, now);
+    known.limiter.append_uses(uses, now);
+  }
+  return uses;
+}
+
+void Throttle::receive(const cluster::ClusterState& state, const cluster::LimitReport& report,
+                       const cluster::LimitReport& previous) {
+  const uint64_t now = report.received_micros;
+  std::lock_guard lock(mutex_);
+  for (const cluster::LimitUse& use : report.uses) {
+    const model::Table* table = state.find(use.id.owner.table);
+    if (table == nullptr || table->index_of) continue;
+    auto known = tables_.find(table->id);
+    if (known == tables_.end()) known = tables_.emplace(table->id, Limited{cluster::ThroughputLimiter(*table, {}, now)}).first;
+    known->second.limiter.configure(*table, now);
+    if (known->second.limiter.receive(use, previous, now)) known->second.used_at = now;
+  }
+}
+
 cluster::ThroughputLimiter& Throttle::limiter(const model::Table& table, uint64_t now_micros) {
   if (auto it = tables_.find(table.id); it != tables_.end()) {
     Limited& known = it->second;
+    known.used_at = now_micros;
     known.limiter.configure(table, now_micros);
     if (now_micros >= known.share_seen_at + kShareMicros) {
       known.limiter.set_share(share_of(table.id, table.name), now_micros, index_shares_of(table));
@@ -123,7 +184,7 @@ cluster::ThroughputLimiter& Throttle::limiter(const model::Table& table, uint64_
     tables_pruned_at_ = std::max(kTablesPrunedFrom, 2 * tables_.size());
   }
   auto limiter = cluster::ThroughputLimiter(table, share_of(table.id, table.name), now_micros, index_shares_of(table));
-  return tables_.emplace(table.id, Limited{std::move(limiter), now_micros}).first->second.limiter;
+  return tables_.emplace(table.id, Limited{std::move(limiter), now_micros, now_micros}).first->second.limiter;
 }
 
 // Where it is not known yet, all of it. Whoever asks here leads one at least, or did a moment ago.

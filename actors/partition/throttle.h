@@ -12,6 +12,7 @@
 #include <optional>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "actors/partition/capacity_meter.h"
 #include "actors/partition/load_meter.h"
@@ -54,11 +55,19 @@ class Throttle {
   // For the replica of a partition. Not to be used after this is gone.
   std::shared_ptr<cluster::WriteLimits> writes_of(model::PartitionId partition, std::shared_ptr<HeldRange> held);
 
+  // Returns a peer's latest report, or null.
+  using ReportOf = std::function<const cluster::LimitReport*(model::NodeId)>;
+  // Renews this node's loans, and returns what it has to tell its peers. Call it every cluster::kLimitReportMicros.
+  std::vector<cluster::LimitUse> exchange(const cluster::ClusterState& state, model::NodeId self, const ReportOf& report_of);
+  // Nodes that lead nothing of a table keep count too, so that a new leader knows what is left.
+  void receive(const cluster::ClusterState& state, const cluster::LimitReport& report, const cluster::LimitReport& previous);
+
  private:
   class Writes;
   struct Limited {
     cluster::ThroughputLimiter limiter;
     uint64_t share_seen_at = 0;
+    uint64_t used_at = 0;  // on any node
   };
 
   std::optional<Read> charged_read(std::shared_ptr<const model::Table> table, uint16_t index, const PartitionCall& call) const;

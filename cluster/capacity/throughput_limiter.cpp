@@ -52,18 +52,20 @@ ThroughputLimiter::Units ThroughputLimiter::units_of(const model::Throughput& th
   return {limits.read_units, limits.write_units};
 }
 
-void ThroughputLimiter::set(std::optional<TokenBucket>& bucket, uint64_t units, LeadershipShare share,
+void ThroughputLimiter::set(std::optional<SharedBucket>& bucket, LimitId id, uint64_t units, LeadershipShare share,
                             uint64_t now_micros) {
   if (units == 0) return bucket.reset();
-  if (bucket) return bucket->set_rate(rate_of(units, share), now_micros);
-  bucket.emplace(rate_of(units, share), now_micros);
+  if (bucket) return bucket->set_rates(rate_of(units, {}), rate_of(units, share), now_micros);
+  bucket.emplace(id, rate_of(units, {}), rate_of(units, share), now_micros);
 }
 
 void ThroughputLimiter::set_resource(uint16_t number, const std::string& name, Units units, uint64_t now_micros) {
   Resource& resource = resources_[number];
   resource.index = name;
-  set(resource.buckets.read, units.read, index_shares_.contains(number) ? index_shares_.at(number) : share_, now_micros);
-  set(resource.buckets.write, units.write, share_, now_micros);
+  const CapacityOwner owner{table_.id, number};
+  const LeadershipShare read_share = index_shares_.contains(number) ? index_shares_.at(number) : share_;
+  set(resource.buckets.read, {owner, false}, units.read, read_share, now_micros);
+  set(resource.buckets.write, {owner, true}, units.write, share_, now_micros);
 }
 
 void ThroughputLimiter::set_rates(uint64_t now_micros) {
@@ -134,6 +136,27 @@ ThroughputLimiter::Refusal ThroughputLimiter::take_write(model::PartitionId id, 
   take(kTableItself, cost.table);
   for (const auto& [index, units] : cost.indexes) take(index, units);
   return std::nullopt;
+}
+
+void ThroughputLimiter::append_uses(std::vector<LimitUse>& uses, uint64_t now_micros) const {
+  for (const auto& [number, resource] : resources_) {
+    if (resource.buckets.read) uses.push_back(resource.buckets.read->use(now_micros));
+    if (resource.buckets.write) uses.push_back(resource.buckets.write->use(now_micros));
+  }
+}
+
+bool ThroughputLimiter::receive(const LimitUse& use, const LimitReport& previous, uint64_t now_micros) {
+  const auto resource = resources_.find(use.id.owner.index);
+  if (resource == resources_.end()) return false;
+  auto& bucket = use.id.writes ? resource->second.buckets.write : resource->second.buckets.read;
+  return bucket && bucket->receive(use, previous, now_micros);
+}
+
+void ThroughputLimiter::renew_loans(std::span<const LimitReport* const> leaders, uint64_t now_micros) {
+  for (auto& [number, resource] : resources_) {
+    if (resource.buckets.read) resource.buckets.read->renew_loan(leaders, now_micros);
+    if (resource.buckets.write) resource.buckets.write->renew_loan(leaders, now_micros);
+  }
 }
 
 bool ThroughputLimiter::idle(uint64_t now_micros) const {

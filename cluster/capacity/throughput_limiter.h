@@ -1,7 +1,7 @@
 // ThroughputLimiter: the token buckets of one table, its global indexes, and the slices of both that one node leads:
 //
 //   table, index   ReadCapacityUnits and WriteCapacityUnits where the table is provisioned; on demand, MaxRead- and
-//                  MaxWriteRequestUnits where they are set, else none. The node has the share of the partitions that it leads.
+//                  MaxWriteRequestUnits where they are set, else none. All nodes draw on these (shared_bucket.h).
 //   slice          3,000 read and 1,000 write units a second (slice_limits.h), whole.
 //
 // A write takes of its slice, of the table and of the indexes that it changes, whose own slices limit reads alone. An
@@ -14,11 +14,12 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "api/throttling.h"
 #include "api/operations/items/write_cost.h"
+#include "cluster/capacity/shared_bucket.h"
 #include "cluster/capacity/slice_limits.h"
-#include "cluster/capacity/token_bucket.h"
 #include "cluster/load/partition_limits.h"
 #include "model/ids.h"
 #include "model/table.h"
@@ -57,14 +58,19 @@ class ThroughputLimiter {
   Refusal take_write(model::PartitionId partition, const api::WriteCost& cost, std::span<const api::ItemCost> items,
                      uint64_t now_micros);
 
+  // These apply the methods of SharedBucket to the limits of the table and its indexes.
+  void append_uses(std::vector<LimitUse>& uses, uint64_t now_micros) const;
+  bool receive(const LimitUse& use, const LimitReport& previous, uint64_t now_micros);
+  void renew_loans(std::span<const LimitReport* const> leaders, uint64_t now_micros);
+
   const SliceLimits& slices() const { return slices_; }
   // All buckets are full: a new limiter would do the same.
   bool idle(uint64_t now_micros) const;
 
  private:
   struct Buckets {
-    std::optional<TokenBucket> read;  // none: no limit
-    std::optional<TokenBucket> write;
+    std::optional<SharedBucket> read;  // none: no limit
+    std::optional<SharedBucket> write;
     bool full(uint64_t now_micros) const {
       return (!read || read->full(now_micros)) && (!write || write->full(now_micros));
     }
@@ -78,7 +84,7 @@ class ThroughputLimiter {
     uint64_t write = 0;
   };
 
-  static void set(std::optional<TokenBucket>& bucket, uint64_t units, LeadershipShare share, uint64_t now_micros);
+  static void set(std::optional<SharedBucket>& bucket, LimitId id, uint64_t units, LeadershipShare share, uint64_t now_micros);
   Units units_of(const model::Throughput& throughput, const model::OnDemandLimits& limits) const;
   void set_resource(uint16_t number, const std::string& name, Units units, uint64_t now_micros);
   void set_rates(uint64_t now_micros);

@@ -17,6 +17,8 @@ class TokenBucket {
   // units) counts as that: no node serves it.
   static constexpr uint64_t kRateMax = 10'000'000'000;
   static constexpr uint64_t kRateOfUnit = 2'000;  // one capacity unit a second
+  // The level's unit is what a rate of one brings in a microsecond.
+  static constexpr uint64_t kHalfUnit = 1'000'000'000;
 
   // Full. `now_micros` of any clock that does not go back; where it does, no time has passed.
   TokenBucket(uint64_t rate, uint64_t now_micros) : rate_(limited(rate)), level_(capacity()), filled_at_(now_micros) {}
@@ -38,16 +40,20 @@ class TokenBucket {
     level_ = half_units > above / kHalfUnit ? -capacity() : level_ - static_cast<int64_t>(half_units * kHalfUnit);
   }
   // Then it is as good as a new one.
-  bool full(uint64_t now_micros) const {
+  bool full(uint64_t now_micros) const { return level(now_micros) == capacity(); }
+
+  uint64_t rate() const { return rate_; }
+  int64_t level(uint64_t now_micros) const {
     TokenBucket then = *this;
     then.fill(now_micros);
-    return then.level_ == capacity();
+    return then.level_;
+  }
+  void lower_to(int64_t level, uint64_t now_micros) {
+    fill(now_micros);
+    level_ = std::clamp(level, -capacity(), level_);
   }
 
  private:
-  // The level's unit is what a rate of one brings in a microsecond.
-  static constexpr uint64_t kHalfUnit = 1'000'000'000;
-
   static uint64_t limited(uint64_t rate) { return std::clamp<uint64_t>(rate, 1, kRateMax); }
   int64_t capacity() const { return static_cast<int64_t>(rate_ * kBurstSeconds * 1'000'000); }
   void fill(uint64_t now_micros) {

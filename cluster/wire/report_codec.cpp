@@ -15,6 +15,18 @@ std::vector<model::ReplicaId> read_replicas(capnp::List<uint64_t>::Reader in) {
   return replicas;
 }
 
+void write_limit_uses(const std::vector<LimitUse>& uses, capnp::List<schemas::Report::LimitUse>::Builder out) {
+  for (uint i = 0; i < out.size(); ++i) {
+    out[i].setTable(uses[i].id.owner.table.value);
+    out[i].setIndex(uses[i].id.owner.index);
+    out[i].setWrites(uses[i].id.writes);
+    out[i].setRate(uses[i].rate);
+    out[i].setHalfUnits(uses[i].half_units);
+    out[i].setAgeMicros(uses[i].age_micros);
+    out[i].setLevel(uses[i].level);
+  }
+}
+
 }  // namespace
 
 std::string encode_report(const Report& report) {
@@ -42,6 +54,7 @@ std::string encode_report(const Report& report) {
       consumed[i].setWrite(use.write);
     }
   }
+  if (!report.limits.empty()) write_limit_uses(report.limits, out.initLimits(static_cast<uint>(report.limits.size())));
   auto list = out.initPartitions(static_cast<uint>(report.partitions.size()));
   for (uint i = 0; i < list.size(); ++i) {
     const Report::Leadership& leadership = report.partitions[i];
@@ -87,6 +100,10 @@ model::Result<Report, WireError> decode_report(std::string_view body) {
       report.consumed.emplace();
       for (auto use : in.getConsumed())
         report.consumed->push_back({{model::TableId(use.getTable()), use.getIndex()}, use.getRead(), use.getWrite()});
+    }
+    for (auto use : in.getLimits()) {
+      const LimitId id{{model::TableId(use.getTable()), use.getIndex()}, use.getWrites()};
+      report.limits.push_back({id, use.getRate(), use.getHalfUnits(), use.getAgeMicros(), use.getLevel()});
     }
     for (auto entry : in.getPartitions()) {
       if (entry.getVoters().size() + entry.getLearners().size() > raft::kMembersMax) return model::Failure(WireError{});

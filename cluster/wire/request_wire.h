@@ -17,6 +17,7 @@
 #include "cluster/wire/capacity_use.h"
 #include "cluster/wire/disk_usage.h"
 #include "cluster/wire/leadership.h"
+#include "cluster/wire/limit_use.h"
 #include "cluster/log/request_ids.h"
 #include "model/ids.h"
 #include "model/index_counts.h"
@@ -85,6 +86,8 @@ struct Report {
   std::optional<DiskUsage> disk = std::nullopt;
   bool running = false;  // the sender has not begun to shut down; earlier versions never say so
   std::vector<uint64_t> idle_members = {};  // of consumer groups (consumers/idle_members.h)
+  // These come in a report of their own, which has nothing else:
+  std::vector<LimitUse> limits = {};
 };
 
 // Why bytes of a peer could not be read.

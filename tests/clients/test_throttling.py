@@ -328,5 +328,30 @@ def test_the_nodes_of_a_cluster_share_a_table(own_cluster):
         if not accepted(clients[n % 3], lambda n=n: clients[n % 3].get_item(TableName=table, Key=key)):
             break
         reads += 1
-    # An item of 10 KB: 1.5 units when it is read eventually consistently, of the hundred that its leader has.
+    # An item of 10 KB: 1.5 units when it is read eventually consistently, of the hundred in its leader's share.
     assert 60 <= reads <= 120
+
+
+def test_one_partition_can_use_the_whole_table_and_all_nodes_know(own_cluster):
+    cluster = own_cluster(args=["--throttling", "on", "--partitions-per-table", "3"])
+    client = cluster.client(1)
+    table = make_table(client)
+
+    def wait_for_three_leaders():
+        cluster.wait_for(lambda status: {one["leader"] for one in partitions(status, table)} == {1, 2, 3}, "each node leads a part")
+
+    def all_keys_are_throttled():
+        # The update fails for its missing attribute, so it costs nothing.
+        update = {"TableName": table, "UpdateExpression": "SET a = b"}
+        codes = {refusal(client.update_item, Key={"pk": {"S": f"p{n}"}}, **update)[0] for n in range(30)}
+        return codes == {"ProvisionedThroughputExceededException"}
+
+    wait_for_three_leaders()
+    # The leader's share is 100 units, so by itself it would need five minutes to pay for this item.
+    put(client, table, "hot", 200)
+    wait_until(lambda: accepted(client, lambda: put(client, table, "hot", 390)), "the leader borrows")
+    wait_until(all_keys_are_throttled, "the other leaders know that the table is in debt")
+    cluster.kill(2)
+    cluster.restart(2)
+    wait_for_three_leaders()
+    wait_until(all_keys_are_throttled, "the restarted node knows it too")

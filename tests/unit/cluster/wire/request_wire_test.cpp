@@ -74,6 +74,7 @@ TEST(RequestWire, ReportsComeBack) {
                              {{model::ReplicaId(1001), model::ReplicaId(1002)}, {model::ReplicaId(1003)}}, true, 2, "at"});
   sent.partitions[0].copied_bytes = 8;
   sent.load = "load";
+  sent.limits = {LimitUse{{{model::TableId(7), 2}, true}, 3, 4, 5, -6}};
   auto got = decode_report(encode_report(sent));
   ASSERT_TRUE(got.ok());
   EXPECT_TRUE(got->complete && got->clock_astray);
@@ -86,6 +87,7 @@ TEST(RequestWire, ReportsComeBack) {
   EXPECT_EQ(got->partitions[0].split_at, "at");
   EXPECT_EQ(got->partitions[0].copied_bytes, 8u);
   EXPECT_EQ(got->load, "load");
+  EXPECT_EQ(got->limits, sent.limits);
   EXPECT_TRUE(same(got->partitions[0].totals.items, sent.partitions[0].totals.items));
   sent.reaches.assign(kNodesMax + 1, model::NodeId(1));
   EXPECT_FALSE(decode_report(encode_report(sent)).ok());
