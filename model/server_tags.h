@@ -11,7 +11,7 @@ namespace stator::model {
 
 // Marks a table that --init has not filled yet (server/init/initializer.h). Clients can remove it, but never set it.
 inline constexpr std::string_view kLoadingTag = "stator:loading";
-// "on" or "off", whatever the server's setting is.
+// "off", "on" or "strict", whatever the server's setting is.
 inline constexpr std::string_view kThrottlingTag = "stator:throttling";
 // "on" or "off": whether item collections may split. Without it they may, unless the table has a stream.
 inline constexpr std::string_view kSplitCollectionsTag = "stator:split-collections";

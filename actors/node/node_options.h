@@ -19,6 +19,7 @@
 #include "consumers/trigger_options.h"
 #include "model/ids.h"
 #include "model/limits.h"
+#include "model/throttling_mode.h"
 #include "os/client_delays.h"
 #include "storage/files/env.h"
 #include "storage/store.h"
@@ -53,7 +54,7 @@ struct NodeOptions {
   storage::StoreOptions store = {};  // the sizes of its databases' buffers and files
   uint32_t partitions_per_table = 0;  // 0: one
   uint64_t disk_reserve_bytes = kDiskReserveBytes;  // writes are refused while less is free (disk_guard.h)
-  bool throttling = false;  // tables that do not say it themselves are throttled (throttle.h)
+  model::ThrottlingMode throttling = model::ThrottlingMode::kOff;  // for tables that do not say it themselves (throttle.h)
   uint64_t collection_bytes_max = model::kItemCollectionSizeMax;  // of an item collection; lower in tests
   uint64_t log_cut_entries_min = 0;  // tests cut Raft logs sooner (cluster::ReplicaConfig); 0: its default
   uint32_t formats_max = cluster::kLogFormatVersion;  // a test may pretend to read a newer one

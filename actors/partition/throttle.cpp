@@ -85,15 +85,12 @@ class Throttle::Writes final : public cluster::WriteLimits {
   const std::shared_ptr<HeldRange> held_;
 };
 
-Throttle::Throttle(bool on, std::function<RoutesPtr()> routes, monitoring::Metrics& metrics)
-    : on_(on), routes_(std::move(routes)), tables_pruned_at_(kTablesPrunedFrom) {
+Throttle::Throttle(model::ThrottlingMode mode, std::function<RoutesPtr()> routes, monitoring::Metrics& metrics)
+    : mode_(mode), routes_(std::move(routes)), tables_pruned_at_(kTablesPrunedFrom) {
   for (size_t i = 0; i < events_.size(); ++i) events_[i] = &metrics.throttle_events(api::kThrottlingReasons[i]);
 }
 
-bool Throttle::on(const model::Table& table) const {
-  if (table.tags.empty()) return on_;
-  return cluster::throttling_tag(table).value_or(on_);
-}
+bool Throttle::on(const model::Table& table) const { return cluster::is_throttled(table, mode_); }
 
 std::optional<Throttle::Read> Throttle::charged_read(std::shared_ptr<const model::Table> table, uint16_t index,
                                                      const PartitionCall& call) const {
@@ -162,7 +159,8 @@ void Throttle::receive(const cluster::ClusterState& state, const cluster::LimitR
     const model::Table* table = state.find(use.id.owner.table);
     if (table == nullptr || table->index_of) continue;
     auto known = tables_.find(table->id);
-    if (known == tables_.end()) known = tables_.emplace(table->id, Limited{cluster::ThroughputLimiter(*table, {}, now)}).first;
+    if (known == tables_.end())
+      known = tables_.emplace(table->id, Limited{cluster::ThroughputLimiter(*table, {}, now, {}, mode_)}).first;
     known->second.limiter.configure(*table, now);
     if (known->second.limiter.receive(use, previous, now)) known->second.used_at = now;
   }
@@ -183,7 +181,7 @@ cluster::ThroughputLimiter& Throttle::limiter(const model::Table& table, uint64_
     std::erase_if(tables_, [&](const auto& one) { return one.second.limiter.idle(now_micros); });
     tables_pruned_at_ = std::max(kTablesPrunedFrom, 2 * tables_.size());
   }
-  auto limiter = cluster::ThroughputLimiter(table, share_of(table.id, table.name), now_micros, index_shares_of(table));
+  auto limiter = cluster::ThroughputLimiter(table, share_of(table.id, table.name), now_micros, index_shares_of(table), mode_);
   return tables_.emplace(table.id, Limited{std::move(limiter), now_micros, now_micros}).first->second.limiter;
 }
 

@@ -1,6 +1,6 @@
 // Throttle: the throughput limits of the tables that are throttled (cluster/capacity/throughput_limiter.h), kept by the nodes that
 // lead their partitions: reads are asked for and charged here, writes by the replica that evaluates them. Which tables those
-// are is said by the server's --throttling, or by a table's own tag (cluster::throttling_tag). What is charged is also counted
+// are is said by the server's --throttling, or by a table's own tag (cluster::throttling_of). What is charged is also counted
 // here where a table scales by itself (capacity_meter.h), throttled or not. Any thread; takes one lock, and that for tables that
 // are throttled only.
 #pragma once
@@ -30,8 +30,8 @@ inline constexpr uint64_t kShareMicros = 250'000;
 
 class Throttle {
  public:
-  // `on`: for tables that do not say it themselves. `routes`: those of now; null before there are any. `metrics` outlives this.
-  Throttle(bool on, std::function<RoutesPtr()> routes, monitoring::Metrics& metrics);
+  // `mode`: for tables that do not say it themselves. `routes`: those of now; null before there are any. `metrics` outlives this.
+  Throttle(model::ThrottlingMode mode, std::function<RoutesPtr()> routes, monitoring::Metrics& metrics);
 
   // Of a table of clients: an index goes with its table.
   bool on(const model::Table& table) const;
@@ -76,7 +76,7 @@ class Throttle {
   cluster::IndexShares index_shares_of(const model::Table& table) const;
   std::optional<api::Error> error_of(const cluster::ThroughputLimiter::Refusal& refused, std::string_view region);
 
-  const bool on_;
+  const model::ThrottlingMode mode_;
   const std::function<RoutesPtr()> routes_;
   std::array<prometheus::Counter*, api::kThrottlingReasons.size()> events_{};
   CapacityMeter meter_;

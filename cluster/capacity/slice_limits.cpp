@@ -11,6 +11,9 @@ namespace {
 constexpr size_t kSlicesPrunedFrom = 16;
 // A slice is hot if its bucket needs longer than this to fill. A few large requests do not get it there.
 constexpr uint64_t kHotSliceRefillMicros = 3'000'000;
+// A strict slice that is at its limit has an empty bucket, which fills within a second.
+constexpr uint64_t kHotStrictSliceRefillMicros = 800'000;
+constexpr uint64_t kStrictBurstSeconds = 1;
 
 }  // namespace
 
@@ -30,13 +33,14 @@ void SliceLimits::take(KeySlice slice, api::ThrottledAccess access, uint64_t hal
     prune_at_ = std::max(kSlicesPrunedFrom, 2 * buckets_.size());
   }
   const uint64_t units = access == api::ThrottledAccess::kRead ? kPartitionReadUnits : kPartitionWriteUnits;
-  TokenBucket& bucket = buckets_.try_emplace({slice, access}, units * TokenBucket::kRateOfUnit, now_micros).first->second;
-  bucket.take(half_units, now_micros);
+  const TokenBucket full(units * TokenBucket::kRateOfUnit, now_micros, strict_ ? kStrictBurstSeconds : kBurstSeconds);
+  buckets_.try_emplace({slice, access}, full).first->second.take(half_units, now_micros);
 }
 
 bool SliceLimits::is_hot(KeySlice slice, api::ThrottledAccess access, uint64_t now_micros) const {
   const auto bucket = buckets_.find({slice, access});
-  return bucket != buckets_.end() && !bucket->second.full(now_micros + kHotSliceRefillMicros);
+  const uint64_t refill_micros = strict_ ? kHotStrictSliceRefillMicros : kHotSliceRefillMicros;
+  return bucket != buckets_.end() && !bucket->second.full(now_micros + refill_micros);
 }
 
 bool SliceLimits::is_idle(uint64_t now_micros) const {

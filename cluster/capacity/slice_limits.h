@@ -19,6 +19,8 @@ namespace stator::cluster {
 struct KeySlice {
   model::PartitionId partition;
   uint16_t hash_prefix = 0;
+  // Writes to a global index are charged by its table's leader, so their slices have the index's number and no partition.
+  uint16_t index = 0;
   auto operator<=>(const KeySlice&) const = default;
 };
 
@@ -27,6 +29,10 @@ KeySlice slice_of_key(model::PartitionId partition, std::string_view key);
 
 class SliceLimits {
  public:
+  // A strict slice has a burst capacity of one second instead of kBurstSeconds.
+  explicit SliceLimits(bool strict = false) : strict_(strict) {}
+  bool is_strict() const { return strict_; }
+
   bool admits(KeySlice slice, api::ThrottledAccess access, uint64_t now_micros);
   void take(KeySlice slice, api::ThrottledAccess access, uint64_t half_units, uint64_t now_micros);
   // Whether the slice has exceeded its limit for a while, and lives on its burst capacity.
@@ -37,6 +43,7 @@ class SliceLimits {
   size_t bucket_count() const { return buckets_.size(); }
 
  private:
+  bool strict_;
   // A missing bucket is full. One unit is refilled within a millisecond, so few are needed however many slices are in use.
   std::map<std::pair<KeySlice, api::ThrottledAccess>, TokenBucket> buckets_;
   size_t prune_at_ = 0;  // the number of buckets at which the full ones are dropped

@@ -18,11 +18,17 @@ uint64_t rate_of(uint64_t units, LeadershipShare share) {
          share.all;
 }
 
+KeySlice slice_of_entry(const api::IndexEntryCost& entry) {
+  KeySlice slice = slice_of_key({}, entry.key);
+  slice.index = entry.index;
+  return slice;
+}
+
 }  // namespace
 
 ThroughputLimiter::ThroughputLimiter(const model::Table& table, LeadershipShare share, uint64_t now_micros,
-                                     IndexShares index_shares)
-    : table_(table), share_(share), index_shares_(std::move(index_shares)) {
+                                     IndexShares index_shares, model::ThrottlingMode setting)
+    : setting_(setting), table_(table), share_(share), index_shares_(std::move(index_shares)) {
   STATOR_ASSERT(!table.index_of, "an index is limited with its table");
   STATOR_ASSERT(share.all > 0 && share.led <= share.all, "a share of the partitions");
   set_rates(now_micros);
@@ -69,6 +75,8 @@ void ThroughputLimiter::set_resource(uint16_t number, const std::string& name, U
 }
 
 void ThroughputLimiter::set_rates(uint64_t now_micros) {
+  const bool strict = throttling_of(table_, setting_) == model::ThrottlingMode::kStrict;
+  if (strict != slices_.is_strict()) slices_ = SliceLimits(strict);
   std::set<uint16_t> numbers{kTableItself};
   set_resource(kTableItself, {}, units_of(table_.throughput, table_.on_demand), now_micros);
   for (const model::GlobalIndex& index : model::secondary_indexes(table_)) {
@@ -125,6 +133,14 @@ ThroughputLimiter::Refusal ThroughputLimiter::take_write(model::PartitionId id, 
                                                          std::span<const api::ItemCost> items, uint64_t now_micros) {
   for (const auto& [index, units] : cost.indexes) {
     if (auto refused = refuse(index, ThrottledAccess::kWrite, now_micros)) return refused;
+  }
+  if (slices_.is_strict()) {
+    const std::vector<api::IndexEntryCost> entries = api::index_entry_costs(cost.changes);
+    for (const api::IndexEntryCost& entry : entries) {
+      if (auto refused = refuse_slice(entry.index, slice_of_entry(entry), ThrottledAccess::kWrite, now_micros)) return refused;
+    }
+    for (const api::IndexEntryCost& entry : entries)
+      slices_.take(slice_of_entry(entry), ThrottledAccess::kWrite, entry.half_units, now_micros);
   }
   for (const api::ItemCost& item : items)
     slices_.take(slice_of_key(id, item.key), ThrottledAccess::kWrite, item.half_units, now_micros);

@@ -4,7 +4,7 @@
 //                  MaxWriteRequestUnits where they are set, else none. All nodes draw on these (shared_bucket.h).
 //   slice          3,000 read and 1,000 write units a second (slice_limits.h), whole.
 //
-// A write takes of its slice, of the table and of the indexes that it changes, whose own slices limit reads alone. An
+// A write takes of its slice, of the table and of the indexes that it changes, and in strict mode of their slices too. An
 // index without throughput refuses the table's writes that would change it. Requests are admitted while no bucket is in debt
 // (token_bucket.h). `now_micros`: of one clock that does not go back. Pure; one thread at a time.
 #pragma once
@@ -42,8 +42,9 @@ class ThroughputLimiter {
   using Refusal = std::optional<api::ThrottlingCause>;
   static constexpr uint16_t kTableItself = 0;  // where the number of an index is wanted: theirs begin with 1
 
-  // All buckets are full. `table`: no index's own (model::Table::index_of).
-  ThroughputLimiter(const model::Table& table, LeadershipShare share, uint64_t now_micros, IndexShares index_shares = {});
+  // All buckets are full. `table`: no index's own (model::Table::index_of). `setting` is the server's --throttling.
+  ThroughputLimiter(const model::Table& table, LeadershipShare share, uint64_t now_micros, IndexShares index_shares = {},
+                    model::ThrottlingMode setting = model::ThrottlingMode::kOn);
 
   // The table as it is now; one that is older than what is known changes nothing. Buckets keep what they hold.
   void configure(const model::Table& table, uint64_t now_micros);
@@ -92,6 +93,7 @@ class ThroughputLimiter {
   Refusal refuse_slice(uint16_t index, KeySlice slice, api::ThrottledAccess access, uint64_t now_micros);
   api::ThrottlingCause cause(uint16_t index, api::ThrottledAccess access, api::ThrottledLimit limit) const;
 
+  model::ThrottlingMode setting_;
   model::Table table_;
   LeadershipShare share_;
   IndexShares index_shares_;  // an index that is missing has share_

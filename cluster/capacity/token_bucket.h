@@ -21,13 +21,15 @@ class TokenBucket {
   static constexpr uint64_t kHalfUnit = 1'000'000'000;
 
   // Full. `now_micros` of any clock that does not go back; where it does, no time has passed.
-  TokenBucket(uint64_t rate, uint64_t now_micros) : rate_(limited(rate)), level_(capacity()), filled_at_(now_micros) {}
+  // REQUIRES: burst_seconds <= kBurstSeconds. A shorter burst does not shorten the debt.
+  TokenBucket(uint64_t rate, uint64_t now_micros, uint64_t burst_seconds = kBurstSeconds)
+      : rate_(limited(rate)), burst_seconds_(burst_seconds), level_(capacity()), filled_at_(now_micros) {}
 
   // What it holds stays, up to the new capacity.
   void set_rate(uint64_t rate, uint64_t now_micros) {
     fill(now_micros);
     rate_ = limited(rate);
-    level_ = std::clamp(level_, -capacity(), capacity());
+    level_ = std::clamp(level_, -debt_max(), capacity());
   }
   bool admits(uint64_t now_micros) {
     fill(now_micros);
@@ -36,8 +38,8 @@ class TokenBucket {
   // A debt of more than kBurstSeconds is forgiven: nothing waits for longer.
   void take(uint64_t half_units, uint64_t now_micros) {
     fill(now_micros);
-    const auto above = static_cast<uint64_t>(level_ + capacity());
-    level_ = half_units > above / kHalfUnit ? -capacity() : level_ - static_cast<int64_t>(half_units * kHalfUnit);
+    const auto above = static_cast<uint64_t>(level_ + debt_max());
+    level_ = half_units > above / kHalfUnit ? -debt_max() : level_ - static_cast<int64_t>(half_units * kHalfUnit);
   }
   // Then it is as good as a new one.
   bool full(uint64_t now_micros) const { return level(now_micros) == capacity(); }
@@ -50,12 +52,13 @@ class TokenBucket {
   }
   void lower_to(int64_t level, uint64_t now_micros) {
     fill(now_micros);
-    level_ = std::clamp(level, -capacity(), level_);
+    level_ = std::clamp(level, -debt_max(), level_);
   }
 
  private:
   static uint64_t limited(uint64_t rate) { return std::clamp<uint64_t>(rate, 1, kRateMax); }
-  int64_t capacity() const { return static_cast<int64_t>(rate_ * kBurstSeconds * 1'000'000); }
+  int64_t capacity() const { return static_cast<int64_t>(rate_ * burst_seconds_ * 1'000'000); }
+  int64_t debt_max() const { return static_cast<int64_t>(rate_ * kBurstSeconds * 1'000'000); }
   void fill(uint64_t now_micros) {
     if (now_micros <= filled_at_) return;
     const uint64_t elapsed = now_micros - filled_at_;
@@ -65,7 +68,8 @@ class TokenBucket {
   }
 
   uint64_t rate_;
-  int64_t level_;  // from -capacity() to capacity(): at most 3e18
+  uint64_t burst_seconds_;
+  int64_t level_;  // from -debt_max() to capacity(): at most 3e18
   uint64_t filled_at_;
 };
 

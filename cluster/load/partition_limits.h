@@ -3,19 +3,26 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 
 #include "model/server_tags.h"
 #include "model/table.h"
+#include "model/throttling_mode.h"
 
 namespace stator::cluster {
 
 inline constexpr uint64_t kPartitionReadUnits = 3'000;
 inline constexpr uint64_t kPartitionWriteUnits = 1'000;
 
-// What the table's model::kThrottlingTag says. Returns nothing if the tag is missing, or is neither "on" nor "off".
-inline std::optional<bool> throttling_tag(const model::Table& table) {
-  return model::switch_tag(table.tags, model::kThrottlingTag);
+// The table's model::kThrottlingTag overrides the server's setting, unless it names no mode.
+inline model::ThrottlingMode throttling_of(const model::Table& table, model::ThrottlingMode setting) {
+  for (const auto& [key, value] : table.tags) {
+    if (key == model::kThrottlingTag) return model::parse_throttling_mode(value).value_or(setting);
+  }
+  return setting;
+}
+
+inline bool is_throttled(const model::Table& table, model::ThrottlingMode setting) {
+  return throttling_of(table, setting) != model::ThrottlingMode::kOff;
 }
 
 }  // namespace stator::cluster

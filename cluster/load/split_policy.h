@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "model/throttling_mode.h"
+
 namespace stator::cluster {
 
 struct SplitPolicy {
@@ -11,7 +13,8 @@ struct SplitPolicy {
   uint64_t items_per_second = 0;     // an explicit --split-load; 0: none
   bool automatic = false;            // --split-load auto: partitions split when idle nodes or cores can take part of their work
   size_t partitions_max = SIZE_MAX;  // load does not split a table that has so many
-  bool throttling = false;           // for tables whose tags do not decide it
+  // For tables whose tags do not decide it.
+  model::ThrottlingMode throttling = model::ThrottlingMode::kOff;
 
   bool splits_by_load() const { return partitions_max > 1 && (automatic || items_per_second != 0); }
 };

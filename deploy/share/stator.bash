@@ -8,7 +8,8 @@ _stator() {
     --log-level) mapfile -t COMPREPLY < <(compgen -W "trace debug info warn error off" -- "$current"); return ;;
     --log-requests) mapfile -t COMPREPLY < <(compgen -W "off problems all" -- "$current"); return ;;
     --cluster-tls) mapfile -t COMPREPLY < <(compgen -W "off optional required" -- "$current"); return ;;
-    --throttling | --trigger-exec | --encrypt-data | --forward-regions | --auth) mapfile -t COMPREPLY < <(compgen -W "on off" -- "$current"); return ;;
+    --throttling) mapfile -t COMPREPLY < <(compgen -W "on off strict" -- "$current"); return ;;
+    --trigger-exec | --encrypt-data | --forward-regions | --auth) mapfile -t COMPREPLY < <(compgen -W "on off" -- "$current"); return ;;
     --output | -o)
       if [ "${COMP_WORDS[1]}" = sql ]; then help="table csv json"; else help="text json"; fi
       mapfile -t COMPREPLY < <(compgen -W "$help" -- "$current")

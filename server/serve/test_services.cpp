@@ -271,7 +271,7 @@ model::Result<std::set<std::string>, std::string> TestServices::refresh_plan(con
 bool TestServices::can_outlast_reset(const std::string& name) const {
   const auto state = changes_.state();
   const model::Table* table = state ? state->find(name) : nullptr;
-  if (table == nullptr || cluster::throttling_tag(*table).value_or(throttling_)) return false;
+  if (table == nullptr || cluster::is_throttled(*table, throttling_)) return false;
   if (state->documents.find(api::discard_document(table->id)) != nullptr) return false;
   return table->stream() == nullptr || os::system_clock_micros() < table->created.micros + stream_retention_micros_ / 2;
 }

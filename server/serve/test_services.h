@@ -75,7 +75,7 @@ class TestServices {
   const bool delays_statuses_;
   const bool in_cluster_;
   const bool undoes_changes_;  // otherwise a reset creates all tables again
-  const bool throttling_;
+  const model::ThrottlingMode throttling_;
   const uint64_t stream_retention_micros_;
   const std::string node_name_;
   const InitConfig init_;

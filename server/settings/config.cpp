@@ -127,7 +127,13 @@ Complaint set_kinesis_endpoint(Draft& config, std::string_view text) {
   return {};
 }
 
-Complaint set_throttling(Draft& config, std::string_view text) { return set_on_or_off(config.throttling, text); }
+Complaint set_throttling(Draft& config, std::string_view text) {
+  const auto mode = model::parse_throttling_mode(model::lower_case(text));
+  if (!mode) return "'" + std::string(text) + "' is neither on nor off nor strict";
+  config.throttling = *mode;
+  return {};
+}
+
 Complaint set_trigger_exec(Draft& config, std::string_view text) { return set_on_or_off(config.trigger_exec, text); }
 
 Complaint set_trigger_hosts(Draft& config, std::string_view text) {
@@ -337,9 +343,10 @@ constexpr std::array kSettings{
             "Hosts whose webhooks triggers may call, as in loopback,hooks.example.com,10.0.0.7:9000; *: all [loopback]",
             set_trigger_hosts, kSame<&Draft::trigger_hosts>,
             {.guard = kAllowsHosts, .guarded_default = [] { return ServeConfig().trigger_hosts.front(); }}},
-    Setting{"throttling", "STATOR_THROTTLING", "on|off", "Tables",
-            "on or off: refuse requests above the throughput of a table or of a slice of its keys [off]", set_throttling,
-            kSame<&Draft::throttling>},
+    Setting{"throttling", "STATOR_THROTTLING", "on|off|strict", "Tables",
+            "on, off or strict: refuse requests above the throughput of a table or of a slice of its keys; strict refuses hot "
+            "keys within seconds [off]",
+            set_throttling, kSame<&Draft::throttling>},
     Setting{"item-collection-bytes-max", "STATOR_ITEM_COLLECTION_BYTES_MAX", "MAX", kHidden,
             "Bytes that the items of a partition key may come to in a table with local indexes", set_collection_limit,
             kSame<&Draft::collection_bytes_max>},

@@ -14,6 +14,7 @@
 #include "model/limits.h"
 #include "model/protections.h"
 #include "model/result.h"
+#include "model/throttling_mode.h"
 #include "server/settings/access_config.h"
 #include "server/settings/init_settings.h"
 #include "server/settings/region_settings.h"
@@ -82,7 +83,7 @@ struct ServeConfig {
   unsigned stream_retention_s = 24 * 3600;  // for how long streams can be read
   bool trigger_exec = false;                // triggers may run commands here
   std::vector<std::string> trigger_hosts = {"loopback"};  // that they may call (consumers/trigger_rules.h)
-  bool throttling = false;                // of tables without a tag that says it
+  model::ThrottlingMode throttling = model::ThrottlingMode::kOff;  // of tables without a tag that says it
   std::string archive;                    // of backups: folder or s3://BUCKET/PREFIX; empty: in data_dir, in a cluster none
   S3Settings s3;
   std::string kinesis_endpoint;           // URL; empty: tables have no Kinesis destinations

@@ -14,6 +14,7 @@
 namespace stator::server {
 
 inline std::string agreed_text(bool value) { return value ? "on" : "off"; }
+inline std::string agreed_text(model::ThrottlingMode mode) { return std::string(model::throttling_mode_name(mode)); }
 inline std::string agreed_text(unsigned value) { return std::to_string(value); }
 inline std::string agreed_text(uint64_t value) { return std::to_string(value); }
 

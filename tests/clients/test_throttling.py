@@ -355,3 +355,29 @@ def test_one_partition_can_use_the_whole_table_and_all_nodes_know(own_cluster):
     cluster.restart(2)
     wait_for_three_leaders()
     wait_until(all_keys_are_throttled, "the restarted node knows it too")
+
+
+def test_strict_throttles_a_hot_key_until_the_tag_says_on(own_server):
+    client = own_server(args=["--throttling", "strict"]).client()
+    table = make_table(client, write=40_000)
+    # With `on`, the slice's burst capacity lasts for 769 of these.
+    done, response = refused_at_last(client.put_item, most=200, TableName=table, Item=item("hot", 390))
+    assert done >= 3
+    reason, arn = reason_of(response)
+    assert reason == "TableWriteKeyRangeThroughputExceeded"
+    put(client, table, "cold", 390)
+    client.tag_resource(ResourceArn=arn, Tags=[{"Key": "stator:throttling", "Value": "on"}])
+    wait_until(lambda: all(accepted(client, lambda: put(client, table, "hot", 390)) for _ in range(10)), "the tag counts")
+
+
+def test_strict_throttles_the_writes_to_a_hot_key_of_an_index(client):
+    table = make_table(client, write=40_000, indexes=[index(write=40_000)], tags=[("stator:throttling", "strict")])
+    keys = (f"p{n}" for n in range(200))
+    done, response = refused_at_last(lambda: put(client, table, next(keys), 390, group={"S": "hot"}), most=200)
+    assert done >= 3
+    assert reason_of(response) == (
+        "IndexWriteKeyRangeThroughputExceeded",
+        f"arn:aws:dynamodb:us-east-1:000000000000:table/{table}/index/by-group",
+    )
+    assert "Item" not in client.get_item(TableName=table, Key={"pk": {"S": f"p{done}"}}, ConsistentRead=True)
+    put(client, table, "other", 390, group={"S": "cold"})

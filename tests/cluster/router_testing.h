@@ -111,7 +111,7 @@ class RouterTest : public testing::Test, public Peers {
   std::unique_ptr<storage::Store> store_;
   monitoring::Metrics metrics_{"test"};
   DiskGuard disk_{[] { return UINT64_MAX; }, 0};
-  Throttle throttle_{false, [] { return RoutesPtr(); }, metrics_};
+  Throttle throttle_{model::ThrottlingMode::kOff, [] { return RoutesPtr(); }, metrics_};
   storage::ReaderPool readers_{1};
   caf::actor_system_config config_;
   std::unique_ptr<caf::actor_system> system_;

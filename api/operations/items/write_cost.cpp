@@ -15,6 +15,7 @@ WriteCost cost_of(const Answer& answer, const std::vector<ItemChange>& changes) 
   WriteCost cost;
   const auto* item = std::get_if<ItemAnswer>(&answer);
   if (item == nullptr) return cost;
+  cost.changes = changes;
   uint64_t of_indexes = 0;
   for (const ItemChange& change : changes) {
     for (const IndexChange& index : change.indexes) {
@@ -37,6 +38,22 @@ uint64_t half_units(double capacity_units) {
   return static_cast<uint64_t>(std::llround(capacity_units * 2));
 }
 
+std::vector<IndexEntryCost> index_entry_costs(std::span<const ItemChange> changes) {
+  std::vector<IndexEntryCost> costs;
+  for (const ItemChange& change : changes) {
+    for (const IndexChange& index : change.indexes) {
+      if (index.local || index.vector) continue;
+      if (index.before && index.after && index.before->key == index.after->key) {
+        costs.push_back({index.number, index.after->key, half_units(index_write_units(index))});
+        continue;
+      }
+      if (index.before) costs.push_back({index.number, index.before->key, half_units(write_units(index.before->size_bytes))});
+      if (index.after) costs.push_back({index.number, index.after->key, half_units(write_units(index.after->size_bytes))});
+    }
+  }
+  return costs;
+}
+
 WriteCost write_cost(const Evaluation& evaluation, const StoredItemPtr& old) {
   if (const auto* effects = std::get_if<Effects>(&evaluation)) return cost_of(effects->answer, effects->items);
   if (const auto* answer = std::get_if<Answer>(&evaluation)) return cost_of(*answer, {});
@@ -54,6 +71,7 @@ uint64_t transaction_action_cost(const Capacity& capacity) {
 
 WriteCost transaction_cost(const BatchAnswer& answer, const std::vector<ItemChange>& changes) {
   WriteCost cost;
+  cost.changes = changes;
   for (const auto& part : answer.parts) {
     if (const auto* item = std::get_if<ItemAnswer>(&part)) cost.table += transaction_action_cost(item->capacity);
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -18,7 +19,17 @@ uint64_t half_units(double capacity_units);
 struct WriteCost {
   uint64_t table = 0;                                   // local indexes included: they lie in the table's partitions
   std::vector<std::pair<uint16_t, uint64_t>> indexes;  // global ones that it changes, by number
+  std::span<const ItemChange> changes = {};             // valid for as long as what the cost was computed from
 };
+
+// The part of WriteCost::indexes that falls on one key of a global index.
+struct IndexEntryCost {
+  uint16_t index = 0;
+  std::string_view key;
+  uint64_t half_units = 0;
+};
+// An entry that moves is charged to both of its keys.
+std::vector<IndexEntryCost> index_entry_costs(std::span<const ItemChange> changes);
 
 // The part of WriteCost::table that falls on one item.
 struct ItemCost {

@@ -24,7 +24,7 @@ bool exceeds_one_slice(model::BillingMode mode, const Owner& owner) {
 // throughput of its indexes.
 bool is_limited_by_slices(const ClusterState& state, const model::Table& table, const SplitPolicy& policy) {
   const model::Table* base = table.index_of ? state.find(table.index_of->table) : &table;
-  if (base == nullptr || base->hidden() || !throttling_tag(*base).value_or(policy.throttling)) return false;
+  if (base == nullptr || base->hidden() || !is_throttled(*base, policy.throttling)) return false;
   if (!table.index_of) return exceeds_one_slice(table.billing_mode, table);
   const auto index = std::ranges::find(base->global_indexes, table.id, &model::GlobalIndex::id);
   return index != base->global_indexes.end() && !index->vector && exceeds_one_slice(base->billing_mode, *index);

@@ -130,7 +130,7 @@ TEST_F(ConfigTest, ASwitchMayBeSwitchedOff) {
 TEST_F(ConfigTest, WordsAreTakenInAnyCase) {
   EXPECT_EQ(read({"serve", "--log-level", "WARN"})->log_level, "warn");
   EXPECT_EQ(read({"serve", "--log-level", "Warning"})->log_level, "warn");
-  EXPECT_TRUE(read({"serve", "--throttling", "On"})->throttling);
+  EXPECT_EQ(read({"serve", "--throttling", "On"})->throttling, model::ThrottlingMode::kOn);
   environment_ = {{"STATOR_IN_MEMORY", "True"}};
   EXPECT_TRUE(read({"serve"})->in_memory);
   environment_ = {{"STATOR_IN_MEMORY", "FALSE"}};
@@ -160,9 +160,10 @@ TEST_F(ConfigTest, WithoutAnAddressItIsAClusterOfOne) {
   EXPECT_EQ(read({"serve", "--disk-reserve", "0"})->disk_reserve_mib, 0u);
   EXPECT_EQ(config->scrub_mib_per_second, 4u);
   EXPECT_EQ(read({"serve", "--scrub-rate", "0"})->scrub_mib_per_second, 0u);
-  EXPECT_FALSE(config->throttling);
-  EXPECT_TRUE(read({"serve", "--throttling", "on"})->throttling);
-  EXPECT_FALSE(read({"serve", "--throttling", "off"})->throttling);
+  EXPECT_EQ(config->throttling, model::ThrottlingMode::kOff);
+  EXPECT_EQ(read({"serve", "--throttling", "on"})->throttling, model::ThrottlingMode::kOn);
+  EXPECT_EQ(read({"serve", "--throttling", "strict"})->throttling, model::ThrottlingMode::kStrict);
+  EXPECT_EQ(read({"serve", "--throttling", "off"})->throttling, model::ThrottlingMode::kOff);
   EXPECT_THAT(error({"serve", "--throttling", "1"}), HasSubstr("neither on nor off"));
 }
 

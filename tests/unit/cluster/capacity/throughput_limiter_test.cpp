@@ -202,15 +202,56 @@ TEST(ThroughputLimiter, IsIdleOnceEverythingIsFull) {
   EXPECT_TRUE(limiter.idle(kNow + 2 * kSecond));
 }
 
-TEST(ThroughputLimiter, TheTagSaysOnOrOffOrNothing) {
+TEST(ThroughputLimiter, TheTagOverridesTheSettingIfItNamesAMode) {
+  using Mode = model::ThrottlingMode;
   model::Table table = test_table();
-  EXPECT_EQ(throttling_tag(table), std::nullopt);
-  table.tags = {{"other", "on"}, {"stator:throttling", "on"}};
-  EXPECT_EQ(throttling_tag(table), true);
+  EXPECT_EQ(throttling_of(table, Mode::kStrict), Mode::kStrict);
+  table.tags = {{"other", "off"}, {"stator:throttling", "on"}};
+  EXPECT_EQ(throttling_of(table, Mode::kStrict), Mode::kOn);
   table.tags.back().second = "off";
-  EXPECT_EQ(throttling_tag(table), false);
+  EXPECT_EQ(throttling_of(table, Mode::kOn), Mode::kOff);
+  table.tags.back().second = "strict";
+  EXPECT_EQ(throttling_of(table, Mode::kOff), Mode::kStrict);
   table.tags.back().second = "yes";
-  EXPECT_EQ(throttling_tag(table), std::nullopt);
+  EXPECT_EQ(throttling_of(table, Mode::kOn), Mode::kOn);
+}
+
+TEST(ThroughputLimiter, AStrictSliceHasOneSecondOfBurstCapacity) {
+  ThroughputLimiter limiter(test_table(), {}, kNow, {}, model::ThrottlingMode::kStrict);
+  EXPECT_EQ(writes(limiter, kNow), kPartitionWriteUnits);
+  EXPECT_EQ(reason(limiter.refuse_write(kFirst, kNow)), "TableWriteKeyRangeThroughputExceeded");
+  EXPECT_TRUE(limiter.slices().is_hot(kFirst, api::ThrottledAccess::kWrite, kNow)) << "so that its partition can split";
+  EXPECT_EQ(writes(limiter, kNow + 60 * kSecond), kPartitionWriteUnits);
+  ASSERT_FALSE(take_write(limiter, kSecond_, cost(5 * kPartitionWriteUnits), kNow));
+  EXPECT_TRUE(limiter.refuse_write(kSecond_, kNow + 4 * kSecond)) << "a debt can be longer than the burst";
+  model::Table tagged = test_table(2);
+  tagged.tags = {{"stator:throttling", "on"}};
+  limiter.configure(tagged, kNow + 60 * kSecond);
+  EXPECT_EQ(writes(limiter, kNow + 60 * kSecond), kPartitionWriteUnits * kBurstSeconds);
+}
+
+TEST(ThroughputLimiter, OnlyStrictModeChargesWritesToTheSlicesOfAnIndex) {
+  // Changes an entry of 400 units from one key to another. An empty key stands for no entry.
+  const auto write = [](ThroughputLimiter& limiter, const std::string& from, const std::string& to) {
+    const auto entry = [](const std::string& key) {
+      return key.empty() ? std::nullopt : std::optional(model::IndexEntry{key, {}, 400 * 1024});
+    };
+    api::ItemChange change;
+    change.indexes.push_back({false, kIndex, entry(from), entry(to)});
+    api::WriteCost with_changes = cost(1, 400);
+    with_changes.changes = {&change, 1};
+    return reason(take_write(limiter, kFirst, with_changes, kNow));
+  };
+  const model::Table table = with_index(test_table(), 0, 0);
+  ThroughputLimiter strict(table, {}, kNow, {}, model::ThrottlingMode::kStrict);
+  EXPECT_EQ(write(strict, "", "hot1"), "admitted");
+  EXPECT_EQ(write(strict, "hot1", "hot1"), "admitted");
+  EXPECT_EQ(write(strict, "hot1", "cold"), "admitted");
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(write(strict, "cold", "hot2"), "IndexWriteKeyRangeThroughputExceeded");
+  EXPECT_EQ(write(strict, "hot3", ""), "IndexWriteKeyRangeThroughputExceeded");
+  EXPECT_EQ(write(strict, "cold", ""), "admitted") << "refused writes cost nothing";
+  ThroughputLimiter on(table, {}, kNow);
+  for (int i = 0; i < 1000; ++i) ASSERT_EQ(write(on, "", "hot1"), "admitted");
 }
 
 }  // namespace

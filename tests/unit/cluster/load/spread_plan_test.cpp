@@ -165,7 +165,7 @@ size_t count_splits_for(LoadedCluster& cluster, ReplicaLoad load, const std::str
 
 TEST(NeededSplits, EveryCauseHasABoundThatLargePartitionsMayExceed) {
   LoadedCluster cluster("abc", 1);
-  cluster.sight.split_policy = {.items_per_second = 100, .automatic = true, .throttling = true};
+  cluster.sight.split_policy = {.items_per_second = 100, .automatic = true, .throttling = model::ThrottlingMode::kOn};
   cluster.table.billing_mode = model::BillingMode::kPayPerRequest;
   cluster.state.tables.put(cluster.table);
   const auto grow_to = [&cluster](uint64_t partitions) {
@@ -196,7 +196,7 @@ TEST(NeededSplits, EveryCauseHasABoundThatLargePartitionsMayExceed) {
 
 TEST(NeededSplits, AThroughputSettingSplitsNothingUntilASliceIsHot) {
   LoadedCluster cluster("abc", 1);
-  cluster.sight.split_policy.throttling = true;
+  cluster.sight.split_policy.throttling = model::ThrottlingMode::kOn;
   const auto provision = [&cluster](uint64_t write_units) {
     cluster.table.billing_mode = model::BillingMode::kProvisioned;
     cluster.table.throughput.write_units = cluster.table.warm.write_units = write_units;
