@@ -23,7 +23,7 @@ void ThroughputExchange::tick(std::chrono::steady_clock::time_point now) {
 void ThroughputExchange::receive(model::NodeId from, std::vector<cluster::LimitUse> uses) {
   const ClusterView::StatePtr state = view_.state();
   if (!state) return;
-  // A table that this node does not know yet is left out, so that the next report charges all of its use.
+  // A table that this node does not know yet is left out, so that its next report is not compared with this one.
   std::erase_if(uses, [&state](const cluster::LimitUse& use) { return state->find(use.id.owner.table) == nullptr; });
   std::ranges::sort(uses, {}, &cluster::LimitUse::id);
   const auto report = std::make_shared<const cluster::LimitReport>(cluster::LimitReport{steady_micros(), std::move(uses)});

@@ -46,14 +46,14 @@ bool SharedBucket::receive(const LimitUse& use, const LimitReport& previous, uin
     closed_until_ = std::max(closed_until_, now_micros + std::min(micros, kBurstSeconds * 1'000'000));
   }
   const bool continues = previous.received_micros != 0 && now_micros <= previous.received_micros + kLimitReportValidMicros;
-  if (!continues && use.age_micros > kLimitReportValidMicros) {
-    // This node has just started, or was cut off. It cannot tell when the peer's units were used.
-    whole_.lower_to(use.level, now_micros);
-    return false;
-  }
   const LimitUse* before = continues ? previous.find(id_) : nullptr;
   const bool same_count = before != nullptr && before->rate == use.rate && before->age_micros <= use.age_micros &&
                           before->half_units <= use.half_units;
+  if (!same_count && use.age_micros > kLimitReportValidMicros) {
+    // This node has just started, was cut off, or has just learned of the table. It cannot tell when the peer's units were used.
+    whole_.lower_to(use.level, now_micros);
+    return false;
+  }
   const uint64_t added = use.half_units - (same_count ? before->half_units : 0);
   whole_.take(added, now_micros);
   return added != 0;

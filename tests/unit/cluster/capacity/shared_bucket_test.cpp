@@ -219,6 +219,15 @@ TEST(SharedBucket, UseAtAnEarlierRateIsNotChargedAtALowerOne) {
   EXPECT_EQ(other.use(kNow).level, busy.use(kNow).level);
 }
 
+TEST(SharedBucket, ANodeThatHasJustLearnedOfATableIsNotChargedItsHistory) {
+  SharedBucket busy({}, kTableRate, kTableRate, kNow);
+  uint64_t now = kNow;
+  for (int second = 0; second < 3600; ++second, now += kSecond) busy.take(kTableUnits, now);
+  SharedBucket late({}, kTableRate, kTableRate, now);
+  late.receive(busy.use(now), /*previous=*/{now - kLimitReportMicros, {}}, now);
+  EXPECT_EQ(late.use(now).level, busy.use(now).level);
+}
+
 TEST(SharedBucket, AbsurdFiguresCloseTheBucketForNoLongerThanADebt) {
   for (const uint64_t age : {uint64_t{0}, UINT64_MAX}) {
     SharedBucket bucket({}, kTableRate, kTableRate, kNow);
