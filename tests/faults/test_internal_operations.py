@@ -1,15 +1,12 @@
 """Internal operations travel in their schemas once an upgrade is finalized, and in their JSON forms until then.
 
-The upgrade starts from two programs. One is the previous release, which tests/tools/previous_release builds, unless
-STATOR_EARLIER_BINARY names another build. The other is this build, reading only log format 10, so that finalizing changes the format
-even if the previous release already writes the newest.
+The upgrade starts from two programs. One is the previous release. The other is this build, reading only log format 10, so that
+finalizing changes the format even if the previous release already writes the newest.
 """
 
 import itertools
-import os
 import pathlib
 import re
-import subprocess
 
 import pytest
 from harness import kinesis, tables
@@ -19,13 +16,13 @@ from harness.cluster import partitions
 from harness.commands import run
 from harness.link_tap import LinkTap
 from harness.owned import ended_after
+from harness.previous_release import previous_release
 from harness.regions import WEST, add_replica, items_of, table_status, wait_until_equal
-from harness.server import BINARY, ROOT
+from harness.server import BINARY
 from harness.sites import ClusterSite
 from harness.waiting import wait_until
 from harness.webhook import Webhook
 
-NO_HISTORY = 4  # an exit code of tests/tools/previous_release
 SCHEMA_FORMAT = 11  # the first log format with which internal operations travel in their schemas
 REGISTRY = pathlib.Path(__file__).parents[2] / "api/registry"
 CLIENT_RESPONSES = {"AccessChange", "GetRecords", "GetWholeRecords"}
@@ -189,16 +186,6 @@ def test_a_finalized_cluster_sends_no_internal_operation_as_json(site):
     assert any(one.operation == "ArchiveItems" and b"colour-1" in one.response for one in seen)
     assert any(one.operation == "DescribeStream" and is_json(one.request) for one in forwarded), "the tap sees no JSON at all"
     assert {is_json(query) for query, _ in site.tap.exchanges([site.peer.region_port], REGION_ROWS)} == {False}
-
-
-def previous_release():
-    if named := os.environ.get("STATOR_EARLIER_BINARY"):
-        return pathlib.Path(named).absolute()
-    done = subprocess.run([ROOT / "tests/tools/previous_release"], capture_output=True, text=True, check=False)
-    if done.returncode == NO_HISTORY:
-        pytest.skip(done.stderr.strip())
-    assert done.returncode == 0, done.stderr
-    return pathlib.Path(done.stdout.strip())
 
 
 @pytest.mark.timeout(2 * 3600)  # The first run builds the previous release.

@@ -4,7 +4,10 @@ import random
 import urllib.error
 import urllib.request
 
+import pytest
 from harness import commands, tables
+from harness.previous_release import previous_release
+from harness.server import BINARY
 from harness.waiting import DEADLINE_S, wait_until
 
 MIB = 1 << 20
@@ -56,6 +59,32 @@ def test_a_paused_replica_is_reported_and_moves_to_a_new_node(own_nodes):
     nodes.kill(2)
     put(client, table, ["after"])  # it needs the new replica
     assert len(tables.scan_all(client, table, ConsistentRead=True, ProjectionExpression="pk")) == 9
+
+
+@pytest.mark.timeout(2 * 3600)  # The first run builds the previous release.
+def test_an_upgrade_from_the_previous_release_works_with_a_paused_replica(own_nodes):
+    nodes = own_nodes(binary=previous_release(), disk_mib=500, memory_mib=512, args=["--disk-reserve", "48"])
+    table = tables.create(nodes.client(1))
+    nodes.wait_until_whole()
+    nodes.disks[3].fill(leave=12 * MIB)
+    wait_until(lambda: nodes.metric(3, "stator_disk_full") and nodes.leader_of(table) != 3, "node 3 is full, and does not lead")
+    put(nodes.client(1, attempts=12), table, range(8))
+
+    nodes.binary = str(BINARY)
+    for number in (1, 3, 2):
+        nodes.terminate(number)
+        nodes.restart(number)
+        for writer in nodes.numbers:
+            client, key = nodes.client(writer, attempts=12), f"{number}-{writer}"
+            put(client, table, [key])
+            assert "Item" in client.get_item(TableName=table, Key={"pk": {"S": key}})
+    wait_until(lambda: partitions_of(nodes, 1, table)[0].get("outdated") == [{"node": 3, "condition": "paused"}], nodes.log_tail)
+
+    nodes.disks[3].empty()
+    wait_until(lambda: is_caught_up(nodes, 3), "node 3 has caught up")
+    nodes.kill(1)
+    put(nodes.client(3, attempts=12), table, ["after"])
+    assert len(tables.scan_all(nodes.client(3, attempts=12), table, ConsistentRead=True, ProjectionExpression="pk")) == 18
 
 
 def test_a_partition_splits_for_its_size_while_a_node_is_down(own_nodes):
