@@ -13,6 +13,7 @@ import shutil
 import statistics
 import subprocess
 import time
+from collections.abc import Iterator
 
 from comparison import bulk, data, load, memory_limit, open_loop, orders, peers, tables, work
 from comparison.memory_limit import MemoryLimit
@@ -58,9 +59,15 @@ class Items:
     def _request(operation: str, **fields: object) -> work.Template:
         return work.Template(1, "/", operation, json.dumps({"TableName": TABLE, **fields}))
 
-    def load(self, port: int, keys: range, noise: str) -> None:
+    def load(self, port: int, keys: range, noise: str, deadline: float) -> None:
+        def bodies() -> Iterator[str]:
+            for body in bulk.batches(self.item, keys.stop, [TABLE], noise, keys.start):
+                if time.monotonic() > deadline:
+                    raise TimeoutError
+                yield body
+
         if not self.is_etcd:
-            bulk.load(port, bulk.batches(self.item, keys.stop, [TABLE], noise, keys.start))
+            bulk.load(port, bodies())
             return
         caller = data.Caller(port)
 
@@ -68,7 +75,7 @@ class Items:
             puts = [{"requestPut": put["PutRequest"]["Item"]} for put in json.loads(body)["RequestItems"][TABLE]]
             caller.send("/v3/kv/txn", {}, json.dumps({"success": puts}))
 
-        data.each(write, bulk.batches(self.item, keys.stop, [TABLE], noise, keys.start))
+        data.each(write, bodies())
 
 
 class Run:
@@ -87,10 +94,11 @@ class Run:
 
     def grow_to(self, items: int) -> Raw:
         first, noise, rate = self.loaded, self._noise.read_text(), 0.0
+        deadline = time.monotonic() + self._chosen.load_seconds
         for step in range(1, LOAD_STEPS + 1):
             keys = range(self.loaded, first + (items - first) * step // LOAD_STEPS)
             begun, written = time.monotonic(), self.server.process.written_bytes()
-            self._items.load(self.server.port, keys, noise)
+            self._items.load(self.server.port, keys, noise, deadline)
             rate, self.loaded = len(keys) / (time.monotonic() - begun), keys.stop
             self._written_by_load += self.server.process.written_bytes() - written
             say(f"  {self.server.peer.title} has {self.loaded:,} items, and loads {rate:,.0f} a second")
@@ -158,8 +166,8 @@ def measure_server(peer: Peer, chosen: argparse.Namespace, folder: pathlib.Path,
         if peer.name in (tables.OURS, orders.BASELINE):
             found["deletion"] = run.delete()
     except (Failed, OSError, http.client.HTTPException) as failure:
-        say(f"{peer.title} has failed: {failure}")
-        found["failed_after"] = run.loaded
+        say(f"{peer.title} has failed: {failure!r}")
+        found |= {"failed_after": run.loaded, "timeout": chosen.load_seconds if isinstance(failure, TimeoutError) else 0}
     finally:
         run.server.process.kill()
     return found
@@ -196,7 +204,7 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list
     with contextlib.closing(limit):
         servers = orders.servers_of(chosen, ["--memory", f"{chosen.memory_mib}MB", *chosen.flags])
         raw, reasons = orders.measure_each(chosen, servers, folder, lambda peer: measure_server(peer, chosen, folder, limit))
-        if len(chosen.only) > 1:
+        if chosen.only != [tables.OURS]:
             raw["servers"]["db_bench"] = measure_db_bench(chosen, folder / "db_bench", limit)
     return raw | {"memory_mib": chosen.memory_mib, "item_bytes": chosen.item_bytes}, reasons
 
@@ -228,7 +236,10 @@ def text(raw: Raw) -> str:
         f"A cgroup limits each server and its page cache to {raw['memory_mib']} MiB. Items have {raw['item_bytes']:,} bytes, which compress "
         f"to about 0.6, and are loaded in batches. Overwrites and gets of random items follow at once, on {raw['connections']} connections."
     )
-    notes = [f"{run['title']} failed with more than {run['failed_after']:,} items." for run in runs if "failed_after" in run]
+    notes = []
+    for run in filter(lambda run: "failed_after" in run, runs):
+        cause = f"did not load the next size within {run['timeout']} s" if run.get("timeout") else "failed"
+        notes.append(f"{run['title']} {cause}, and ended with more than {run['failed_after']:,} items.")
     if "db_bench" in raw["servers"]:
         notes.append("`db_bench` is RocksDB without a server or a Raft log, so only its disk traffic is shown.")
     for run in runs:

@@ -120,6 +120,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
     beyond = parser.add_argument_group("with --beyond-memory")
     beyond.add_argument("--memory-mib", type=at_least(64), default=512, metavar="N", help="Stator's --memory, and each server's limit [512]")
     beyond.add_argument("--item-bytes", type=at_least(100), default=1000, metavar="N", help="[1000]")
+    beyond.add_argument("--load-seconds", type=at_least(1), default=1800, metavar="N", help="a server that needs longer for one size is stopped [1800]")
     beyond.add_argument("--growth", type=at_least(2), default=10, metavar="N", help="the table is also measured at one Nth of its size [10]")
     return parser
 

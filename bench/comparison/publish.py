@@ -114,15 +114,15 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
 
 
 def save(part: str, raw: Raw, folder: pathlib.Path = results.FOLDER) -> None:
-    """The fill and the patterns keep the other servers that were measured on the same machine, since each runs alone."""
+    """The fill, the patterns and the table beyond memory keep the other servers that were measured on the same machine, since each runs alone."""
     check(part, raw)
     if "baseline" in raw.get("servers", ()):  # The manual describes only the current build.
         raw = raw | {"servers": {name: run for name, run in raw["servers"].items() if name != "baseline"}}
-    earlier = results.load(part, folder) if part in ("fill", "patterns") else {}
+    earlier = results.load(part, folder) if part in ("fill", "patterns", "beyond_memory") else {}
     if earlier and earlier.get("origin", {}).get("machine") == raw.get("origin", {}).get("machine"):
         servers = earlier["servers"] | raw["servers"]
         with_our_build = raw if tables.OURS in raw["servers"] else earlier
-        raw = with_our_build | {"servers": {name: servers[name] for name in peers.NAMES if name in servers}}
+        raw = with_our_build | {"servers": {name: servers[name] for name in [*peers.NAMES, "db_bench"] if name in servers}}
     results.save(part, raw, folder)
 
 
