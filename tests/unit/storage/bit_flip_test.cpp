@@ -3,7 +3,7 @@
 //
 // A store is killed as it stands, with tables and logs in both databases. Then one bit of one file is flipped, the store is
 // opened, and all that it holds is read. 100 flips of each kind of file, 10,000 in the long form (long_run.h); a failure prints the
-// file and the bit. docs/operate/disks.md has the table of what becomes of each kind.
+// file and the bit. docs/internals/storage_format.md has the table of what becomes of each kind.
 #include <algorithm>
 #include <map>
 #include <random>

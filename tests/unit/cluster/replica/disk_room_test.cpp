@@ -1,4 +1,4 @@
-// Goal: the stages of docs/operate/disks.md begin where that page says, and each kind of work stops at its own stage.
+// Goal: the stages of docs/internals/space.md begin where that page says, and each kind of work stops at its own stage.
 #include "cluster/replica/disk_room.h"
 
 #include <gtest/gtest.h>
