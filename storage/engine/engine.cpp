@@ -213,10 +213,15 @@ uint64_t Engine::room_for_compaction(uint64_t dead_bytes) const {
   db_->GetProperty("leveldb.approximate-memory-usage", &usage);
   const uint64_t in_memory = std::strtoull(usage.c_str(), nullptr, 10);
   const uint64_t flushed = in_memory - std::min<uint64_t>(in_memory, cache_->TotalCharge());
-  uint64_t upper = 0, lower = 0;
-  for (const Level& level : levels()) (level.number <= 1 ? upper : lower) += level.bytes;
+  uint64_t upper = 0, lower = 0, lower_files = 0;
+  for (const Level& level : levels()) {
+    (level.number <= 1 ? upper : lower) += level.bytes;
+    lower_files += level.number <= 1 ? 0 : level.files;
+  }
+  // An earlier start may have chosen larger files. Up to twice the size, the usual 13 still fit.
+  const uint64_t table_bytes = std::max<uint64_t>(options_.table_bytes, lower / std::max<uint64_t>(lower_files, 1) / 2);
   const uint64_t live = upper + lower - std::min(upper + lower, dead_bytes);
-  return flushed + std::min(live, upper + kTablesPerCompaction * options_.table_bytes);
+  return flushed + std::min(live, upper + kTablesPerCompaction * table_bytes);
 }
 
 int Engine::level0_files() const {

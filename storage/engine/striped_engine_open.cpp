@@ -167,7 +167,9 @@ class StripedEngine::Recovery {
   Result<uint64_t> open(size_t number) {
     Stripe& stripe = *engine_.stripes_[number];
     if (!stripe.is_open()) {
-      const EngineOptions options = share_of(totals_, number, paths_.size(), found_[number].report.table_bytes);
+      // Compactions of larger files need more room, which a nearly full disk must keep for deleting a table.
+      const uint64_t stripe_bytes = std::min(found_[number].report.table_bytes, files_.free_bytes(paths_[number]));
+      const EngineOptions options = share_of(totals_, number, paths_.size(), stripe_bytes);
       auto opened = stripe.open(files_, paths_[number], options, observer_);
       if (!opened) return Failure(std::move(opened.error()));
     }
