@@ -79,7 +79,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
     {ProblemKind::kVectorMemoryLow, "vector_memory_low", "warning", "StatorVectorMemoryLow", false,
      "Raise --vector-memory or add nodes. Searches still work, but take longer."},
     {ProblemKind::kStorageMemoryLow, "storage_memory_low", "info", "StatorStorageMemoryLow", false,
-     "Raise --memory or the limit on open files, or add nodes. Reads still work, but take longer."},
+     "Add nodes, or raise the limit that is named: --memory, or that on open files to 12,000 more than the storage files. Reads "
+     "still work, but take longer."},
     {ProblemKind::kCollectionsSplit, "collections_split", "info", "StatorCollectionsSplit", false,
      "If the order of each item is enough, tag the table with stator:split-collections=on. Otherwise copy it into a new table "
      "that has a stream."},
