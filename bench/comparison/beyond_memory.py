@@ -1,5 +1,7 @@
 """A table that grows far beyond the server's memory: what each kind of work costs at two sizes, and what deleting it costs."""
 
+from __future__ import annotations
+
 import argparse
 import base64
 import contextlib
@@ -15,7 +17,17 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from comparison import bulk, data, load, memory_limit, open_loop, orders, peers, tables, work
+from comparison import (
+    bulk,
+    data,
+    load,
+    memory_limit,
+    open_loop,
+    orders,
+    peers,
+    tables,
+    work,
+)
 from comparison.memory_limit import MemoryLimit
 from comparison.peers import Peer, Server
 from comparison.process import Failed, say
