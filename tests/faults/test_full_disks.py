@@ -168,9 +168,14 @@ def test_a_paused_node_is_freed_of_a_deleted_table_or_rebuilt(site):
     site.load("large", range(COUNT))
     site.nodes.wait_until_whole()
 
-    def pause_third_node(table):
+    def fill_third_disk():
+        """The node may still be freeing space, so one attempt is not always enough."""
         site.disks[3].fill(leave=5 * MIB)
-        wait_until(lambda: site.nodes.leader_of(table) != 3 and site.nodes.metric(3, "stator_disk_full"), "the third disk is full")
+        return site.nodes.metric(3, "stator_disk_full")
+
+    def pause_third_node(table):
+        wait_until(fill_third_disk, "the third disk is full")
+        wait_until(lambda: site.nodes.leader_of(table) != 3, "the third node does not lead")
         site.load(table, range(-8, 0))
 
     pause_third_node("large")
