@@ -84,8 +84,8 @@ class Items:
         caller = data.Caller(port)
 
         def write(body: str) -> None:
-            puts = [{"requestPut": put["PutRequest"]["Item"]} for put in json.loads(body)["RequestItems"][TABLE]]
-            caller.send("/v3/kv/txn", {}, json.dumps({"success": puts}))
+            puts = json.loads(body)["RequestItems"][TABLE]
+            data.write_etcd_batch(caller, (json.dumps({"requestPut": put["PutRequest"]["Item"]}) for put in puts))
 
         data.each(write, bodies())
 

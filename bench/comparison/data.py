@@ -66,13 +66,16 @@ def fill(server: Server, size: int, items: int) -> None:
         fill_table(caller, size, items)
 
 
+def write_etcd_batch(caller: Caller, puts: Iterable[str]) -> None:
+    """Sends the puts as one transaction, because each single put would wait for the disk."""
+    caller.send("/v3/kv/txn", {}, f'{{"success":[{",".join(puts)}]}}')
+
+
 def fill_etcd(caller: Caller, size: int, items: int) -> None:
-    """Transactions of a batch each: one put alone waits for the disk."""
     put = f'{{"requestPut":{work.etcd("put", size)[0].body}}}'
 
     def write(first: int) -> None:
-        puts = [put.replace(work.KEY, f"{key:08}") for key in range(first, min(first + work.BATCH, items))]
-        caller.send("/v3/kv/txn", {}, f'{{"success":[{",".join(puts)}]}}')
+        write_etcd_batch(caller, (put.replace(work.KEY, f"{key:08}") for key in range(first, min(first + work.BATCH, items))))
 
     each(write, range(0, items, work.BATCH))
 

@@ -40,7 +40,7 @@ def fill(server: Server, items: int, noise: str) -> None:
         keys = range(first, min(first + work.BATCH, items))
         batch = [puts[key % DISTINCT_ITEMS].replace(work.KEY, f"{key:08}" if is_etcd else str(key)) for key in keys]
         if is_etcd:
-            caller.send("/v3/kv/txn", {}, f'{{"success":[{",".join(batch)}]}}')
+            data.write_etcd_batch(caller, batch)
         else:
             data.write_batch(caller, {orders.TABLE: batch})
 
