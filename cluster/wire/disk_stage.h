@@ -1,4 +1,4 @@
-// The stages in which work stops as a node's disk fills up (docs/operate/disks.md). No other file computes a multiple of
+// The stages in which work stops as a node's disk fills up (docs/internals/space.md). No other file computes a multiple of
 // --disk-reserve. Pure.
 //
 // Free space always means what is left after the room for compactions.
