@@ -139,5 +139,6 @@ nav:
       - internals/resources.md
       - internals/bounds.md
       - internals/scale.md
+      - internals/benchmarks.md
       - internals/simulation.md
       - internals/fault_tests.md

@@ -25,6 +25,8 @@ from typing import Any
 
 import boto3
 from botocore.exceptions import BotoCoreError, ClientError
+from comparison import options, publish
+from comparison.results import Raw
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests"))
 from harness import networks, tables  # type: ignore[import-not-found]
@@ -73,9 +75,10 @@ class Benchmark:
         self.network, self.nodes, self.proxy = network, nodes, proxy
         self.table = tables.create(nodes.client())
         self.tallies: list[Tally] = []
+        self.events: dict[str, Raw] = {}  # by kind: each SDK's longest call, and the retries of all rounds
 
     @contextlib.contextmanager
-    def application(self, event: str) -> Iterator[None]:
+    def application(self, kind: str, event: str) -> Iterator[None]:
         """Runs new clients during the event, and prints a row for each SDK."""
         self.nodes.wait_until_whole()
         self.proxy.wait_for("UP", *self.nodes.numbers)
@@ -97,19 +100,22 @@ class Benchmark:
                 stopping.set()
                 script.kill()
         client.close()
+        figures = self.events.setdefault(kind, {"longest": {}, "retries": 0})
         for sdk, tallies in ("boto3", [worker.result() for worker in workers]), ("JavaScript", javascript):
             self.tallies += tallies
+            figures["longest"][sdk] = max(figures["longest"].get(sdk, 0), *(one.longest for one in tallies))
+            figures["retries"] += sum(one.retries for one in tallies)
             sums = [f"{sum(getattr(one, name) for one in tallies):6} {name}" for name in ("acknowledged", "retries", "failed")]
             print(f"{event:18} {sdk:10}  longest call {max(one.longest for one in tallies):5.2f} s", *sums, flush=True)
 
     def kill(self, number: int) -> None:
-        with self.application(f"node {number} is killed"):
+        with self.application("kill", f"node {number} is killed"):
             self.nodes.kill(number)
             time.sleep(3)
         self.nodes.restart(number)
 
     def silence(self, number: int) -> None:
-        with self.application(f"node {number} is silent"):
+        with self.application("silence", f"node {number} is silent"):
             self.network.isolate(number, from_clients=True)
             time.sleep(8)
         self.network.heal()
@@ -118,7 +124,7 @@ class Benchmark:
         """As docs/operate/machines.md describes it."""
         first = self.nodes.places[0]
         check = [self.nodes.binary, "cluster", "status", "--check-restart", "--admin", f"http://{first.host}:{first.admin_port}"]
-        with self.application("rolling restart"):
+        with self.application("restart", "rolling restart"):
             for number in self.nodes.numbers:
                 self.nodes.terminate(number)
                 self.nodes.restart(number)
@@ -136,7 +142,7 @@ class Benchmark:
         return [one * len(served) / sum(served) for one in served]
 
     def grow(self, added: list[Place]) -> None:
-        with self.application("three nodes added"):
+        with self.application("grow", "three nodes added"):
             began = time.monotonic()
             self.nodes.places += added
             self.nodes.restart(4, 5, 6)
@@ -156,7 +162,11 @@ class Benchmark:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="the short form")
-    quick = parser.parse_args().quick
+    options.add_outputs(parser)
+    chosen = parser.parse_args()
+    quick = chosen.quick
+    if quick and chosen.write_docs:
+        parser.error("published figures need all three rounds, so --quick does not take --write-docs")
     if problem := networks.why_not() or (not HAPROXY and "haproxy is not installed (deploy/install test)"):
         parser.error(problem)
     for name in [name for name in os.environ if name.startswith("AWS_")]:
@@ -177,12 +187,18 @@ def main() -> int:
         stack.callback(nodes.end)
         nodes.start()
         benchmark = Benchmark(network, nodes, stack.enter_context(balancer(places)))
+        victims = [1] if quick else [1, 2, 3]
         for failure in benchmark.kill, benchmark.silence:
-            for number in (1,) if quick else (1, 2, 3):
+            for number in victims:
                 failure(number)
         benchmark.restart_all()
         benchmark.grow(places[3:])
-        return 0 if benchmark.is_correct() else 1
+        if not benchmark.is_correct():
+            return 1
+    chosen.binary = pathlib.Path(nodes.binary)
+    raw = {"rounds": len(victims), "events": benchmark.events, "acknowledged": sum(one.acknowledged for one in benchmark.tallies)}
+    publish.report("failover", {"command": options.command("bench/behind_balancer.py"), **raw}, chosen)
+    return 0
 
 
 if __name__ == "__main__":

@@ -21,8 +21,9 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from comparison import open_loop, shared, zones
+from comparison import open_loop, options, publish, round_trips_report, shared, zones
 from comparison.process import run_script
+from comparison.results import Raw
 
 drill: Any = importlib.import_module("harness.drill")
 raw_http: Any = importlib.import_module("harness.raw_http")
@@ -103,19 +104,26 @@ def rebuild_seconds(binary: pathlib.Path, round_trip_ms: float, megabytes: int) 
         return time.monotonic() - began
 
 
+def measure(binary: pathlib.Path, round_trip_ms: float, megabytes: int) -> Raw:
+    raw: Raw = {"rounds": 1, "seconds": LOAD_SECONDS, "round_trip_ms": round_trip_ms, "counts": count_round_trips(binary, round_trip_ms)}
+    if megabytes:
+        near, far = (rebuild_seconds(binary, ms, megabytes) for ms in (NEAR_MS, round_trip_ms))
+        raw["rebuild"] = {"megabytes": megabytes, "near_ms": NEAR_MS, "near": near, "far": far}
+    return raw
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--baseline", type=pathlib.Path, help="another build to measure")
+    parser.add_argument("--baseline", type=pathlib.Path, help="another build to measure; it is not published")
     parser.add_argument("--round-trip-ms", type=float, default=20, help="between the nodes (default: 20)")
     parser.add_argument("--megabytes", type=int, default=400, help="that the rebuild copies; 0 leaves it out (default: 400)")
-    options = parser.parse_args()
-    for binary in filter(None, (shared.BINARY, options.baseline)):
-        print(binary, flush=True)
-        for name, count in count_round_trips(binary, options.round_trip_ms).items():
-            print(f"  {name:<48}{count:6.2f}", flush=True)
-        if options.megabytes:
-            near, far = (rebuild_seconds(binary, ms, options.megabytes) for ms in (NEAR_MS, options.round_trip_ms))
-            print(f"  A rebuild takes {near:.1f} s at {NEAR_MS} ms and {far:.1f} s at {options.round_trip_ms} ms: {near / far:.2f} of the rate")
+    options.add_outputs(parser)
+    parser.set_defaults(binary=shared.BINARY)
+    chosen = parser.parse_args()
+    raw = measure(chosen.binary, chosen.round_trip_ms, chosen.megabytes)
+    publish.report("round_trips", {"command": options.command("bench/round_trips.py"), **raw}, chosen)
+    if chosen.baseline:
+        print(f"\nThe baseline:\n\n{round_trips_report.text(measure(chosen.baseline, chosen.round_trip_ms, chosen.megabytes))}")
 
 
 if __name__ == "__main__":

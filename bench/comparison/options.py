@@ -66,13 +66,17 @@ def command(program: str) -> str:
     return shlex.join([program, *that_matter(sys.argv[1:])])
 
 
+def add_outputs(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--output", type=pathlib.Path, metavar="FILE", help="write what each round measured as JSON")
+    parser.add_argument("--write-docs", action="store_true", help="save the results in bench/results, and write the docs from them")
+
+
 def add_common(parser: argparse.ArgumentParser) -> None:
     """The options that the other published benchmarks have too."""
     parser.add_argument("--binary", type=lambda text: pathlib.Path(text).resolve(), default=str(shared.BINARY), metavar="PATH",
                         help="Stator's [$STATOR_BINARY or build/release/stator]")  # fmt: skip
     parser.add_argument("--flags", type=shlex.split, default=[], metavar="TEXT", help="more options for Stator, as in --flags='--http-threads 2'")
-    parser.add_argument("--output", type=pathlib.Path, metavar="FILE", help="write what each round measured as JSON")
-    parser.add_argument("--write-docs", action="store_true", help="save the results in bench/results, and write the docs from them")
+    add_outputs(parser)
 
 
 def parser_of_compare() -> argparse.ArgumentParser:

@@ -54,16 +54,21 @@ def of(binary: pathlib.Path) -> Raw:
     return {"build": build_of(binary), "version": version.strip().removeprefix("stator "), "machine": machine(), "stolen": stolen_share()}
 
 
+def commit_of(version: str) -> str:
+    """A release has no commit in its version, which is then returned whole."""
+    return version.rpartition(".g")[2] or tables.NOTHING
+
+
 def row_of(raw: Raw) -> list[str]:
     if "rounds" in raw:
-        command, duration = raw["command"], f"{raw['rounds']} of {raw['seconds']} s"
+        command, duration = raw["command"], f"{raw['rounds']} of {raw['seconds']} s" if "seconds" in raw else str(raw["rounds"])
     else:  # a fill, whose servers may have been measured by separate commands
         run = next(iter(raw["servers"].values()))
         command, duration = "bench/compare --fill", f"1 of {len(run['rates']) * run['interval']} s"
     origin = raw["origin"]
     if (stolen := origin.get("stolen", 0)) >= STOLEN_WORTH_STATING:
         duration += f", with {stolen * 100:.0f} % steal time"
-    return [f"`{command}`", duration, origin["build"]]
+    return [f"`{command}`", duration, commit_of(origin["version"]), origin["build"]]
 
 
 def text(measured: Iterable[Raw]) -> str:
@@ -73,5 +78,6 @@ def text(measured: Iterable[Raw]) -> str:
         if "origin" in raw:
             by_machine.setdefault(raw["origin"]["machine"], []).append(row_of(raw))
     return "\n\n".join(
-        f"These benchmarks ran on {name}:\n\n{tables.table('Command', ['Rounds', 'Build'], rows, '---')}" for name, rows in by_machine.items()
+        f"These benchmarks ran on {name}:\n\n{tables.table('Command', ['Rounds', 'Version', 'Build'], rows, '---')}"
+        for name, rows in by_machine.items()
     )

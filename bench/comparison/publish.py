@@ -1,4 +1,4 @@
-"""Writes the saved results into docs/reference/performance.md, its chart, and the README's headline."""
+"""Writes the saved results into docs/reference/performance.md, docs/internals/benchmarks.md, their charts, and the README's figures."""
 from __future__ import annotations
 
 import argparse
@@ -15,6 +15,7 @@ from comparison import (
     cluster,
     cluster_size,
     docs,
+    failover_report,
     fill,
     large,
     origin,
@@ -22,6 +23,7 @@ from comparison import (
     peers,
     rates,
     results,
+    round_trips_report,
     scale,
     scale_out,
     shared,
@@ -33,7 +35,10 @@ from comparison.process import Failed
 from comparison.results import Raw
 from comparison.statistic import middle
 
-# By part: the name of its section in the page, and what writes the section.
+PERFORMANCE, BENCHMARKS = "docs/reference/performance.md", "docs/internals/benchmarks.md"
+# The parts that users need to choose or size Stator. The others are on the page of benchmarks.
+FOR_USERS = ("rates", "cluster", "failover", "beyond_memory")
+# By part: the name of its section in its page, and what writes the section.
 SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "rates": ("bench/compare", rates.text),
     "fill": ("bench/compare, fill", fill.text),
@@ -45,12 +50,14 @@ SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "cluster": ("bench/compare, cluster", cluster.text),
     "cluster_size": ("bench/cluster_size.py", cluster_size.text),
     "scale_out": ("bench/scale_out.py", scale_out.text),
+    "round_trips": ("bench/round_trips.py", round_trips_report.text),
+    "failover": ("bench/behind_balancer.py", failover_report.text),
     "background": ("bench/background.py", background_report.text),
     "vectors": ("bench/vectors.py", vector_report.text),
     "embeddings": ("bench/vectors.py, wordnet", vector_report.text),
 }
 CHART = "performance.svg"
-HEADLINE = re.compile(r"^- \*\*Speed\*\*: .*\n(?:  .*\n)*", re.MULTILINE)
+README_COLUMNS = 124
 
 
 def check(part: str, raw: Raw) -> None:
@@ -59,6 +66,8 @@ def check(part: str, raw: Raw) -> None:
         reasons = [results.fill_too_short(len(run["rates"]) * run["interval"], run["interval"]) for run in raw["servers"].values()]
     elif part == "background":
         reasons = [background_report.too_short(raw)]
+    elif part in ("round_trips", "failover"):  # Their scripts have a fixed duration.
+        reasons = []
     else:
         reasons = [results.too_short(raw["rounds"], raw["seconds"])]
     for reason in filter(None, reasons):
@@ -77,12 +86,26 @@ def chart_of(saved: dict[str, Raw]) -> str | None:
     return chart.draw(bars, lines) if bars or lines else None
 
 
-def headline(saved: dict[str, Raw]) -> str | None:
-    """The README's item on speed."""
-    if not (leads := summary.leads(saved)):
-        return None
-    item = f"- **Speed**: {leads} The [benchmarks](docs/reference/performance.md) also show where Stator loses."
-    return textwrap.fill(item, docs.COLUMNS, subsequent_indent="  ", break_on_hyphens=False) + "\n"
+def readme_item(title: str) -> re.Pattern[str]:
+    return re.compile(rf"^- \*\*{title}\*\*: .*\n(?:  .*\n)*", re.MULTILINE)
+
+
+def write_readme(saved: dict[str, Raw], readme: pathlib.Path) -> None:
+    items = {}
+    if leads := summary.leads(saved):
+        items["Speed"] = f"{leads} The [benchmarks]({PERFORMANCE}) also show where Stator loses."
+    if "round_trips" in saved:
+        items["Latency between zones"] = round_trips_report.headline(saved["round_trips"])
+    if "failover" in saved:
+        items["Failover"] = failover_report.headline(saved["failover"])
+    written = readme.read_text()
+    for title, text in items.items():
+        found = readme_item(title).findall(written)
+        if len(found) != 1:
+            raise Failed(f"README.md needs one list item that starts with **{title}**:")
+        item = textwrap.fill(f"- **{title}**: {text}", README_COLUMNS, subsequent_indent="  ", break_on_hyphens=False)
+        written = written.replace(found[0], item + "\n")
+    readme.write_text(written)
 
 
 def redraw(root: pathlib.Path = shared.ROOT) -> None:
@@ -90,27 +113,25 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
     saved = {part: raw for part in SECTIONS if (raw := results.load(part, root / "bench/results"))}
     for part, raw in saved.items():
         check(part, raw)
-    page, readme = root / "docs/reference/performance.md", root / "README.md"
+    performance, benchmarks = root / PERFORMANCE, root / BENCHMARKS
     for part, raw in saved.items():
         section, text = SECTIONS[part]
-        docs.write(section, text(raw), page)
+        docs.write(section, text(raw), performance if part in FOR_USERS else benchmarks)
+    if "rates" in saved:
+        docs.write("bench/compare, resources", rates.resources(saved["rates"]), benchmarks)
     if methods := [vector_report.method(saved[part]) for part in ("vectors", "embeddings") if part in saved]:
-        docs.write("vector method", "\n\n".join(dict.fromkeys(methods)), page)
+        docs.write("vector method", "\n\n".join(dict.fromkeys(methods)), benchmarks)
     if drawn := chart_of(saved):
-        page.with_name(CHART).write_text(drawn)
-        docs.write("chart", f"![Requests per second beside other databases, and puts per second while a table grows]({CHART})", page)
+        performance.with_name(CHART).write_text(drawn)
+        docs.write("chart", f"![Requests per second beside other databases, and puts per second while a table grows]({CHART})", performance)
     if "scale_out" in saved:
-        page.with_name("scale_out.svg").write_text(scale_out.chart_of(saved["scale_out"]))
+        benchmarks.with_name("scale_out.svg").write_text(scale_out.chart_of(saved["scale_out"]))
     if "background" in saved:
-        page.with_name(background_report.CHART).write_text(background_report.chart_of(saved["background"]))
-        docs.write("background chart", f"![{background_report.TITLE}]({background_report.CHART})", page)
-    docs.write("losses", summary.losses(saved), page)
-    docs.write("origins", origin.text(saved.values()), page)
-    if item := headline(saved):
-        written, count = HEADLINE.subn(lambda _: item, readme.read_text())
-        if count != 1:
-            raise Failed("README.md needs one list item that starts with **Speed**:")
-        readme.write_text(written)
+        benchmarks.with_name(background_report.CHART).write_text(background_report.chart_of(saved["background"]))
+        docs.write("background chart", f"![{background_report.TITLE}]({background_report.CHART})", benchmarks)
+    docs.write("losses", summary.losses(saved), performance)
+    docs.write("origins", origin.text(saved.values()), performance)
+    write_readme(saved, root / "README.md")
 
 
 def save(part: str, raw: Raw, folder: pathlib.Path = results.FOLDER) -> None:
@@ -133,6 +154,7 @@ def report(part: str, raw: Raw, chosen: argparse.Namespace, reasons: Sequence[st
         save(part, raw)
     if chosen.output:
         chosen.output.write_text(results.text_of({**raw, "left_out": reasons}))
-    print(docs.wrapped(f"{SECTIONS[part][1](raw)}\n\n{origin.text([raw])}"))
+    sections = [SECTIONS[part][1](raw), *([rates.resources(raw)] if part == "rates" else []), origin.text([raw])]
+    print(docs.wrapped("\n\n".join(sections)))
     if chosen.write_docs:
         redraw()

@@ -66,10 +66,16 @@ def text(raw: Raw) -> str:
     for connections in sorted({point.connections for point in found}):
         rows = tables.of_work({point: samples for point, samples in found.items() if point.connections == connections}, described, tables.rate)
         parts.append(tables.table(f"Requests per second, {connections} connections", titles, rows))
+    return "\n\n".join([*parts, method(raw, described)])
+
+
+def resources(raw: Raw) -> str:
+    found = samples_of(raw)
+    described = [peers.described(name) for name in raw["costs"]]
     sizes = [one["size"] for one in raw["work"]]
     shown = {point: samples for point, samples in basic(found).items() if point.size == min(sizes)} or found
     costs = {name: tables.Costs(**cost) for name, cost in raw["costs"].items()}
     rows = tables.of_work(shown, described, tables.latency, ": p50 / p99, ms")
     rows += tables.of_work(shown, described, tables.processor, ": CPU time, µs")
     rows += tables.of_costs(costs, described, work.SIZES[work.base_size(sizes)])
-    return "\n\n".join([*parts, tables.table("Latency and resources", titles, rows), method(raw, described)])
+    return tables.table("Latency and resources", [peer.title for peer in described], rows)

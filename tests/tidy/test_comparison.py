@@ -136,9 +136,9 @@ def saved_fill(name, rate):
 
 @pytest.fixture
 def root(tmp_path):
-    for folder in ("docs/reference", "bench"):
+    for folder in ("docs/reference", "docs/internals", "bench"):
         (tmp_path / folder).mkdir(parents=True)
-    for page in ("README.md", "docs/reference/performance.md"):
+    for page in ("README.md", publish.PERFORMANCE, publish.BENCHMARKS):
         shutil.copy(shared.ROOT / page, tmp_path / page)
     return tmp_path
 
@@ -153,14 +153,16 @@ def test_saved_results_fill_the_page_the_chart_and_the_headline(root):
     for name, rate in [("etcd", 1111), ("stator", 2222), ("stator", 3333)]:
         publish.save("fill", saved_fill(name, rate), root / "bench/results")
     publish.redraw(root)
-    page, readme = (root / "docs/reference/performance.md").read_text(), (root / "README.md").read_text()
+    page, benchmarks, readme = ((root / path).read_text() for path in (publish.PERFORMANCE, publish.BENCHMARKS, "README.md"))
     assert "| PutItem, 1 KB | 4,000 | 1,000 (4.0) | - |" in page
-    assert "| 3,333 | 1,111 |" in page
-    assert "| 7.00 | 7.00 |" in page
+    assert "| Start-up time, ms | 100 | 100 | 100 |" in benchmarks
+    assert "| 3,333 | 1,111 |" in benchmarks
+    assert "| 7.00 | 7.00 |" in benchmarks
     assert len(ElementTree.parse(root / "docs/reference/performance.svg").findall("{*}polyline")) == 2
-    headline = " ".join(publish.HEADLINE.search(readme)[0].split())
+    speed = publish.readme_item("Speed")
+    headline = " ".join(speed.search(readme)[0].split())
     assert re.findall(r"\d\.\d(?: \(.*?\))?", headline) == ["8.0", "6.0", "5.0 (dynalite 4)", "3.0 (Dynoxide)"]
-    assert publish.HEADLINE.sub("", readme) == publish.HEADLINE.sub("", (shared.ROOT / "README.md").read_text())
+    assert speed.sub("", readme) == speed.sub("", (shared.ROOT / "README.md").read_text())
 
 
 def test_short_results_that_were_copied_in_are_not_published(root):
@@ -172,18 +174,32 @@ def test_short_results_that_were_copied_in_are_not_published(root):
 def test_the_published_figures_are_those_of_the_saved_results(root):
     shutil.copytree(results.FOLDER, root / "bench/results")
     publish.redraw(root)
-    for page in ("docs/reference/performance.md", "docs/reference/performance.svg", "README.md"):
-        assert (shared.ROOT / page).read_text() == (root / page).read_text(), "run bench/compare --redraw"
+    for page in (root / "README.md", *root.glob("docs/*/*")):
+        assert (shared.ROOT / page.relative_to(root)).read_text() == page.read_text(), "run bench/compare --redraw"
+
+
+def test_round_trips_and_failover_reach_their_pages_and_the_readme(root):
+    counts = {"Put at the leader": 1.3, "Put at a follower": 2.4, "Consistent get at the leader": 1.5, "Consistent get at a follower": 1.6}
+    events = {kind: {"longest": {"boto3": seconds, "JavaScript": 0.2}, "retries": 7} for kind, seconds in [("kill", 0.1), ("silence", 3)]}
+    publish.save("round_trips", {"round_trip_ms": 20, "counts": counts}, root / "bench/results")
+    publish.save("failover", {"events": events, "acknowledged": 9}, root / "bench/results")
+    publish.redraw(root)
+    assert "| Put at a follower | 2.40 |" in (root / publish.BENCHMARKS).read_text()
+    assert "| A process is killed | 0.10 s | 0.20 s | 7 |" in (root / publish.PERFORMANCE).read_text()
+    readme = (root / "README.md").read_text()
+    for title, figures in [("Latency between zones", ["1.3", "2.4", "1.6"]), ("Failover", ["0.20", "3.0"])]:
+        assert re.findall(r"\d\.\d+", publish.readme_item(title).search(readme)[0]) == figures
 
 
 def test_a_fill_keeps_only_peers_of_the_same_machine_and_names_our_build(root):
     for name, build, machine in [("dynoxide", "A", "one"), ("stator", "B", "another"), ("etcd", "C", "another")]:
-        publish.save("fill", saved_fill(name, 1) | {"origin": {"build": build, "version": "1", "machine": machine}}, root / "bench/results")
+        measured = {"build": build, "version": f"0.1.0+202701010103.g{build.lower()}123", "machine": machine}
+        publish.save("fill", saved_fill(name, 1) | {"origin": measured}, root / "bench/results")
     assert list(results.load("fill", root / "bench/results")["servers"]) == ["stator", "etcd"]
     publish.redraw(root)
     page = (root / "docs/reference/performance.md").read_text()
     assert "on another" in page
-    assert "240 s | B |" in page
+    assert "240 s | b123 | B |" in page
 
 
 def test_the_build_is_read_from_the_cache_beside_the_binary(tmp_path):
@@ -303,7 +319,7 @@ def test_the_loads_of_orders_are_published(part, root):
     }
     publish.save(part, {"rounds": 3, "seconds": 2, "connections": 32, "items": 9, "flags": [], "servers": servers}, root / "bench/results")
     publish.redraw(root)
-    assert "| Puts per second | 600 | 400 (1.50) |" in (root / "docs/reference/performance.md").read_text()
+    assert "| Puts per second | 600 | 400 (1.50) |" in (root / publish.BENCHMARKS).read_text()
 
 
 def test_a_pattern_shows_its_lead_and_the_growth_of_its_cost():
