@@ -34,9 +34,18 @@ class DiscardedTables : public testing::Test {
       const std::string key = hash_byte(hash) + std::string(model::kHashSize, '.') + std::to_string(row);
       apply({state_of(address(1, 1), large_, 1),
              {{RowKind::kItem, key, std::string(kRowBytes, static_cast<char>(hash))}, {RowKind::kTtl, "time" + key, ""}}});
-      if (row % 16 == 0) ASSERT_OK(items_->write_back());
+      if (row % 16 != 0) continue;
+      ASSERT_OK(items_->write_back());
+      await_compactions();
     }
     ASSERT_OK(items_->flush());
+    await_compactions();
+  }
+  // Otherwise the threads' speed decides which levels hold the rows, and the load's compactions read beside the deletion.
+  void await_compactions() {
+    engine_->change_compaction_demand(1);
+    for (size_t stripe = 0; stripe < stripes_; ++stripe) engine_->stripe(stripe).env().run_background();
+    engine_->change_compaction_demand(-1);
   }
   void TearDown() override { items_.reset(); }
 
@@ -45,6 +54,7 @@ class DiscardedTables : public testing::Test {
     const EngineOptions options{.write_buffer_bytes = size_t{1024} * 1024 * stripes_, .compress = false};
     auto engine = StripedEngine::open(*files_, "/items", options, {.count = stripes_});
     ASSERT_OK(engine);
+    engine_ = engine->get();
     items_ = std::move(ItemStore::open(std::move(*engine)).value());
   }
   static std::string hash_byte(int hash) { return {static_cast<char>(hash)}; }
@@ -102,6 +112,7 @@ class DiscardedTables : public testing::Test {
 
   std::unique_ptr<FaultyFileSystem> files_;
   std::unique_ptr<ItemStore> items_;
+  StripedEngine* engine_ = nullptr;  // owned by items_
   size_t stripes_ = 1;
   SpaceId before_, large_, after_;
 };
@@ -116,7 +127,7 @@ TEST_F(DiscardedTables, MostRowsOfADroppedSpaceAreNeverRead) {
   ASSERT_OK(items_->remove_partition(PartitionId(1)));
   ASSERT_TRUE(delete_all());
   files_->set_filter(nullptr);
-  EXPECT_LT(reads, kRows);
+  EXPECT_LT(reads, kRows / 2);
   EXPECT_LT(stored_bytes(), kBytes / 4);
   EXPECT_EQ(rows_of(large_), expect_partitions_whole());
 }
