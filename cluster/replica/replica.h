@@ -83,8 +83,8 @@ class Replica {
 
   // --- inputs: snapshots (replica_snapshots.cpp) ---
 
-  // Leader, for a snapshot of items/ as of `up_to`: the remembered requests that go with it, as rows; their kinds are never
-  // shipped from items/ itself. REQUIRES: up_to is applied, and everything after it is so since this call's turn.
+  // Leader, for a snapshot of items/ as of `up_to`: the remembered requests that are in none of its blocks, as rows; their
+  // kind is never shipped from items/ itself. REQUIRES: up_to is applied, and is at least last_request_block().
   std::vector<StoredRow> request_rows(raft::Index up_to) const;
   // Leader: a requested snapshot has waited for its turn, and is opened now. The log is kept for it from here on.
   void snapshot_opens(model::ReplicaId to, uint64_t stream) { snapshots_.record_sent(to, stream, applied_index(), 0); }

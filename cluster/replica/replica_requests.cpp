@@ -50,7 +50,9 @@ void Replica::recall(const raft::Entry& entry) {
 
 std::vector<StoredRow> Replica::request_rows(raft::Index up_to) const {
   STATOR_ASSERT(up_to <= applied_.index, "what is in items/ was handed out to be applied");
-  return memory_.rows(up_to);
+  // Requests that the snapshot has in blocks are left out. A busy partition holds some 40,000 in memory, and encoding them one by
+  // one would stall this leader for so long that its followers elect another, which would begin the snapshot again.
+  return memory_.rows(ships_history() ? last_request_block() : 0, up_to);
 }
 
 }  // namespace stator::cluster

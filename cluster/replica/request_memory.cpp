@@ -84,9 +84,9 @@ void RequestMemory::write_blocks_for(model::PartitionId half, raft::Index up_to,
   write_request_block(half, request_ids_, written, up_to, rows);
 }
 
-std::vector<StoredRow> RequestMemory::rows(raft::Index up_to) const {
+std::vector<StoredRow> RequestMemory::rows(raft::Index above, raft::Index up_to) const {
   std::vector<StoredRow> rows;
-  request_ids_.visit(0, up_to, [&](const RequestId& id, const RequestIds::Remembered& remembered) {
+  request_ids_.visit(above, up_to, [&](const RequestId& id, const RequestIds::Remembered& remembered) {
     rows.push_back(encode_request_row({id, remembered.stamp, remembered.index, remembered.outcome.get()}));
   });
   return rows;

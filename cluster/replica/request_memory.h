@@ -3,8 +3,8 @@
 //
 //   applied ─▶ in memory (request_ids.h) ─▶ a block in items/ (request_history.h) ─▶ after a minute only there ─▶ forgotten
 //
-// After a restart blocks are found again, and what is in none comes from the log, which is kept for it. A snapshot takes along
-// what is in memory, as rows of kind kRequest, and the blocks, where all nodes know them. Pure; belongs to one replica.
+// After a restart blocks are found again, and what is in none comes from the log, which is kept for it. A snapshot carries the
+// blocks, if all nodes know them, and the other requests as rows of kind kRequest. Pure; belongs to one replica.
 #pragma once
 
 #include <cstdint>
@@ -64,7 +64,8 @@ class RequestMemory {
 
   // --- with a snapshot ---
 
-  std::vector<StoredRow> rows(raft::Index up_to) const;
+  // One row for each request in memory whose index is in (above, up_to].
+  std::vector<StoredRow> rows(raft::Index above, raft::Index up_to) const;
   void replace(const std::vector<StoredRow>& blocks, std::vector<RememberedRequest> requests, raft::Index applied);
 
  private:

@@ -92,6 +92,39 @@ TEST_F(ReplicaSnapshotTest, BringsTheMemoryOfRequests) {
   expect_equal(1, 3);
 }
 
+// A leader once encoded a row for every request in its memory, although most were in the snapshot's blocks too. On a busy node that
+// took longer than an election timeout, so the partition lost its leader whenever a replica began to move.
+TEST_F(ReplicaSnapshotTest, RequestsInBlocksAreNotSentAsRowsToo) {
+  constexpr uint8_t kRequests = 23;
+  for (auto& member : group.members) {
+    member->config.history.block_requests = 10;
+    member->start();
+  }
+  group.elect(1);
+  leave_behind();
+  for (uint8_t i = 1; i <= kRequests; ++i) {
+    group[1].submit("UpdateItem", add_one("once"), request_id(i));
+    group.settle();
+  }
+  EXPECT_EQ(replica(1).request_rows(group[1].state.index).size(), kRequests) << "in this format, snapshots have no blocks";
+  for (auto& member : group.members) member->replica->write_version(kRequestBlockFormatVersion);
+  come_back();
+  ASSERT_EQ(group[3].installs, 1);
+  const auto is_single_request = [](const auto& row) { return row.first.first == model::RowKind::kRequest; };
+  EXPECT_EQ(std::ranges::count_if(group[3].rows, is_single_request), 3);
+  for (const bool restarted : {false, true}) {
+    if (restarted) group[3].start();
+    group.elect(3);
+    for (uint8_t i = 1; i <= kRequests; ++i) {
+      const Token retry = group[3].submit("UpdateItem", add_one("once"), request_id(i));
+      group.settle();
+      EXPECT_EQ(group[3].answer(retry), R"(ok k={"S":"once"} n={"N":")" + std::to_string(i) + R"("})") << restarted;
+    }
+    group.elect(1);
+  }
+  expect_equal(1, 3);
+}
+
 // The rows that it lies in go once nobody can ask for it any more.
 TEST_F(ReplicaSnapshotTest, TheMemoryFades) {
   leave_behind();
