@@ -18,6 +18,9 @@ namespace {
 
 constexpr size_t kBalanceTransfersMax = 4;          // in one step
 constexpr int64_t kReturnedNodeWaitMillis = 3'000;  // before a node that came back gets its leaderships
+// A partition takes no writes during an election or a transfer, even a failed one, and on saturated nodes each lasts a second or
+// more. If they followed each other directly, the waiting writes would time out. So a leader first serves for this long.
+constexpr int64_t kServeBeforeBalanceMillis = 2'000;
 constexpr uint32_t kStalledSyncMillis = 250;
 constexpr auto kHandOverTimeout = std::chrono::seconds(2);
 constexpr auto kPrepareStopTimeout = std::chrono::seconds(10);  // well within the time that service managers allow for a stop
@@ -163,6 +166,7 @@ void balance_leaders(const ClusterView& view, GraphHandover& graphs) {
     const cluster::Partition* partition = here.serving() ? state->partitions.get(here.partition) : nullptr;
     if (partition == nullptr || partition->first_leader == here.port->replica()) continue;
     if (here.port->sends_snapshot) continue;  // the next leader would begin it again
+    if (steady_millis() - here.port->serving_since_ms < kServeBeforeBalanceMillis) continue;
     for (const cluster::ReplicaPlace& place : partition->replicas) {
       if (place.id != partition->first_leader || !can_take_over(view, *here.port, place)) continue;
       if (may_get_leaderships_back(peers->of(place.node)) && graphs.prepare(*here.port, place.node))

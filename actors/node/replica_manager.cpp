@@ -501,6 +501,7 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     if (table && table->deleted != model::Stamp{}) port->held->deleted = true;
     port->held->strong.store(table && table->strong(), std::memory_order_release);
     port->serves_alone.store(replica.serves_alone(), std::memory_order_release);
+    if (replica.serving()) port->serving_since_ms = steady_millis();
     port->serving.store(replica.serving(), std::memory_order_release);
     view_.alone() ? parts_.health.check_serving() : announce(*port, replica);
     if (view_.alone()) parts_.router.leaders_changed({port->partition()});  // calls may wait for a new half

@@ -96,6 +96,7 @@ class PartitionPort {
   // Kept by the replica's actor.
   void set_space(model::SpaceId space) { space_.store(space, std::memory_order_release); }
   std::atomic<bool> serving{false};
+  std::atomic<int64_t> serving_since_ms{0};  // steady clock; set before `serving`
   std::atomic<bool> serves_alone{false};
   // Consistent reads rely on it (raft::ReadVoucher), so it is set before any vote of that term leaves. 0: not known, or closed.
   std::atomic<raft::Term> term{0};

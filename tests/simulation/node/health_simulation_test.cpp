@@ -1,5 +1,6 @@
 // Goal: while one disk stays slow, hung or full, requests succeed and leaders settle on the other nodes. They return only after a
-// stable period. If all disks are slow, nothing moves. Times are simulated. STATOR_SIM_RUNS and STATOR_SEED choose the runs.
+// stable period. If all disks are slow, nothing moves. A leadership does not return directly after an election either.
+// Times are simulated. STATOR_SIM_RUNS and STATOR_SEED choose the runs.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -94,6 +95,24 @@ class HealthRun final : public Run {
     require(eventually(replaced, 90 * kSecond), "the replicas of the hung node are not rebuilt elsewhere");
     repair_disks();
     require(eventually([this] { return lists_replica_on_node_5(); }, 90 * kSecond), "the repaired node gets no replicas");
+    finish();
+  }
+
+  // A new leader once passed its leadership back at once, before it had served the writes that had waited for the election.
+  void silence_leader_briefly() {
+    start(3);
+    sleep(6 * kSecond);  // until each node leads one partition
+    Host& silent = *cluster_.hosts().back();
+    for (int i = 0; i < 30; ++i) write(silent, kSecond);  // a resting group would elect nobody
+    const auto leads = [&] { return leaders().find(std::to_string(silent.number), 1) != std::string::npos; };
+    require(leads(), "the leaderships are not balanced");
+    cluster_.silence(silent);
+    // This ends before the link is given up, since a node that reconnects has to wait anyway.
+    require(eventually([&] { return !leads() && leaders().find("null") == std::string::npos; }, 1400 * kMillisecond),
+            "no other leader is elected");
+    Network::get().heal();
+    require(!eventually(leads, 1500 * kMillisecond), "the leadership returned directly after the election");
+    require(eventually(leads, 5 * kSecond), "the leadership does not return");
     finish();
   }
 
@@ -235,6 +254,11 @@ TEST(HealthSimulation, OneDiskIsFull) {
 
 TEST(HealthSimulation, AllDisksAreSlow) {
   for_each_health_run([](HealthRun& run, size_t nodes) { run.slow_down_all(nodes); });
+}
+
+TEST(HealthSimulation, ANewLeaderServesBeforeItPassesTheLeadershipBack) {
+  for_each_seed(simulation::Seeds::of_environment(kHealthRunsDefault),
+                [](uint64_t seed) { HealthRun(seed).silence_leader_briefly(); });
 }
 
 TEST(HealthSimulation, AHungNodeIsReplacedLikeADeadOne) {
