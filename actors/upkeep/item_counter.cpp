@@ -18,6 +18,8 @@ struct Recount {
   uint64_t items = 0;
   uint64_t bytes = 0;
   std::vector<model::IndexCounts> local_indexes;
+  os::WorkUnits step_units_max = 0;
+  os::WorkUnits step_units = 0;
 };
 
 namespace {
@@ -26,10 +28,11 @@ namespace {
 storage::Result<bool> count_more_rows(const storage::ItemStore& items, Recount& counted) {
   storage::ScanOptions options;
   options.fill_cache = false;
-  for (size_t read = 0; read < kRecountRows;) {
+  while (counted.step_units < counted.step_units_max) {
     const model::KeyRange rest{counted.cursor, counted.state.applied.range.to};
     auto rows = items.scan(counted.state.space, counted.kind, rest, options, &counted.snapshot);
-    for (; rows.valid() && read < kRecountRows; rows.next(), ++read) {
+    for (; rows.valid() && counted.step_units < counted.step_units_max; rows.next()) {
+      counted.step_units += os::units_to_read(1, rows.value().size());
       counted.cursor = std::string(rows.key()) + '\0';
       const auto header = model::decode_item_record_header(rows.key(), rows.value());
       const auto number = model::local_index_number(rows.key());
@@ -93,9 +96,10 @@ void ItemCounter::observe() {
 
 void ItemCounter::count(StepDone done) {
   if (!recount_) recount_ = std::make_shared<Recount>();
+  recount_->step_units_max = pacer_.piece();
+  recount_->step_units = 0;
   on_reader(continue_recount, recount_, [this, done = std::move(done)](std::optional<bool> complete) {
-    // The pause begins now, so that the indexes get a turn however long a step takes.
-    next_count_ = UpkeepClock::now() + kUpkeepPause;
+    if (recount_) pacer_.spend(recount_->step_units);
     if (!recount_ || !complete.value_or(false)) return done(complete.has_value());
     write_change(correction_of(*std::exchange(recount_, nullptr)), done);
   });

@@ -7,9 +7,6 @@
 
 namespace stator::actors {
 
-// Of a recount, in one step; a step at a time, each after a pause.
-inline constexpr size_t kRecountRows = 8192;
-
 struct Recount;
 
 class ItemCounter : public UpkeepTask {
@@ -18,14 +15,18 @@ class ItemCounter : public UpkeepTask {
 
   // Gives up a recount that is no longer needed, and with it its snapshot.
   void observe();
-  UpkeepTime due() const { return is_needed() ? next_count_ : kNeverDue; }
+  UpkeepTime due() const { return is_needed() ? kDueNow : kNeverDue; }
+  // If it returns false, the leader gets another turn when the budget allows a step.
+  bool has_budget() {
+    return pacer_.try_start(leader_.bind([] {}));
+  }
   // Counts some of the rows.
   void count(StepDone done);
 
  private:
   bool is_needed() const { return partition_.serving && replica_.applied_state().counts_approximate; }
 
-  UpkeepTime next_count_ = kDueNow;
+  os::Pacer pacer_{services_.background, os::BackgroundClass::kJob};
   std::shared_ptr<Recount> recount_;  // only the reader touches its fields during a step
 };
 

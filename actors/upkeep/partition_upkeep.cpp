@@ -125,9 +125,10 @@ void PartitionUpkeep::start_steps(UpkeepTime now, UpkeepTime& next_tick) {
     sweeps_turn_ = false;
     sweeper_.sweep(begin_step(sweeping_, "Deleting expired items"));
   }
+  if (is_free(counting_) && is_due(counter_.due()) && counter_.has_budget())
+    counter_.count(begin_step(counting_, "Counting items"));
   if (!is_free(main_)) return;
   if (is_due(splitter_.due())) return splitter_.split(begin_step(main_, "Splitting"));
-  if (is_due(counter_.due())) return counter_.count(begin_step(main_, "Counting items"));
   if (is_due(roller_.due(now))) return roller_.roll(begin_step(main_, "Closing a shard"));
   constexpr const char* kFeedStep = "Updating a global index";
   if (now < feed_paused_until_ && feeder_.has_new_marks()) return feeder_.offer_new_marks(begin_step(main_, kFeedStep));
