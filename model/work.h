@@ -22,12 +22,13 @@ inline constexpr size_t kRequestPhases = 5;
 
 struct RequestTimes {
   std::array<uint32_t, kRequestPhases> micros{};
+  uint32_t wait_micros = 0;  // the longest wait for other work, which also counts in one of the phases
   ShedReason shed = ShedReason::kNone;
 
   uint32_t micros_in(RequestPhase phase) const { return micros[static_cast<size_t>(phase)]; }
 };
 
-// How many requests of clients have ended in some period, and how many of them took unusually long (os/client_delays.h).
+// How many requests of clients have ended in some period, and how many of them had to wait for other work (os/client_delays.h).
 struct LateRequests {
   uint64_t late = 0;
   uint64_t all = 0;

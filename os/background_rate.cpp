@@ -14,6 +14,12 @@ constexpr double kRateCutMax = 0.5;              // so that one stall does not d
 constexpr double kNoiseMax = 0.1;                // a higher share means overload
 constexpr WorkUnits kTrickleUnitsMax = 200'000;  // in one period, which is less than any job's piece
 
+// One late request among a few says little, so it counts as one in a hundred, unless it is more than a quarter of them.
+double late_share_of(model::LateRequests requests) {
+  const uint64_t counted = std::max(requests.all, std::min<uint64_t>(100, 25 * requests.all));
+  return static_cast<double>(requests.late) / static_cast<double>(counted);
+}
+
 }  // namespace
 
 void BackgroundRate::update(model::LateRequests requests, WorkUnits spent) {
@@ -26,7 +32,7 @@ void BackgroundRate::update(model::LateRequests requests, WorkUnits spent) {
   const bool is_idle = periods_without_work_ == kIdlePeriods;
   // A period in which no request ends may be a stall, so it is no reason to speed up.
   if (requests.all != 0) {
-    const double late_share = static_cast<double>(requests.late) / static_cast<double>(requests.all);
+    const double late_share = late_share_of(requests);
     if (is_idle) {
       recent_noise_ += (late_share - recent_noise_) / 10;
       if (recent_noise_ <= kNoiseMax) lasting_noise_ += (recent_noise_ - lasting_noise_) / 600;

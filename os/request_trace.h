@@ -37,9 +37,6 @@ class RequestTrace {
 
   WorkClock::time_point start() const { return start_; }
   ResultMemory& results() { return results_; }
-  // The size of the body, which the gateway frees early.
-  void set_bytes(uint64_t bytes) { bytes_.store(bytes, kRelaxed); }
-  uint64_t bytes() const { return bytes_.load(kRelaxed); }
 
   // Returns the microseconds that this adds to the previous phase.
   uint32_t enter(Phase phase, WorkClock::time_point now) {
@@ -48,8 +45,24 @@ class RequestTrace {
     add(phase_.load(kRelaxed), until - since);
     since_micros_.store(until, kRelaxed);
     phase_.store(phase, kRelaxed);
+    if (is_waiting_.load(kRelaxed)) add_wait(std::chrono::microseconds(until - since));
+    is_waiting_.store(false, kRelaxed);
     return until - since;
   }
+
+  // Enters the phase kQueue for a time in which nothing is done for the request. That phase otherwise includes parsing and the
+  // like. The wait ends when any part of the request starts, so its parts do not count as waiting for each other.
+  void begin_wait(WorkClock::time_point now) {
+    is_waiting_.store(false, kRelaxed);
+    enter(Phase::kQueue, now);
+    is_waiting_.store(true, kRelaxed);
+  }
+  // The request has waited so long for other work. Only the longest wait is kept, because those of its parts overlap.
+  void add_wait(WorkClock::duration time) {
+    const auto micros = static_cast<uint32_t>(std::clamp<int64_t>(time / std::chrono::microseconds(1), 0, UINT32_MAX));
+    if (micros > wait_micros_.load(kRelaxed)) wait_micros_.store(micros, kRelaxed);
+  }
+  std::chrono::microseconds longest_wait() const { return std::chrono::microseconds(wait_micros_.load(kRelaxed)); }
 
   // Corrects the record: up to `micros` of the time that is counted for `from` were spent in `to`.
   void reassign(Phase from, Phase to, uint32_t micros) {
@@ -63,11 +76,12 @@ class RequestTrace {
   void returned(const model::RequestTimes& remote, WorkClock::time_point now) {
     enter(Phase::kQueue, now);
     for (size_t i = 0; i < model::kRequestPhases; ++i) reassign(Phase::kForwarding, static_cast<Phase>(i), remote.micros[i]);
+    add_wait(std::chrono::microseconds(remote.wait_micros));
     if (remote.shed != model::ShedReason::kNone) set_shed(remote.shed);
   }
 
   model::RequestTimes times(WorkClock::time_point now) const {
-    model::RequestTimes times{.shed = shed_.load(kRelaxed)};
+    model::RequestTimes times{.wait_micros = wait_micros_.load(kRelaxed), .shed = shed_.load(kRelaxed)};
     for (size_t i = 0; i < model::kRequestPhases; ++i) times.micros[i] = micros_[i].load(kRelaxed);
     const uint32_t since = since_micros_.load(kRelaxed);
     times.micros[static_cast<size_t>(phase_.load(kRelaxed))] += std::max(since, age_micros(now)) - since;
@@ -110,12 +124,13 @@ class RequestTrace {
   }
 
   const WorkClock::time_point start_;
-  std::atomic<uint64_t> bytes_{0};
   std::atomic<WorkClock::duration> longest_call_{WorkClock::duration::zero()};
   std::atomic<uint64_t> place_{0};  // one word, so that parallel calls never pair a partition with another one's node
   std::array<std::atomic<uint32_t>, model::kRequestPhases> micros_{};
   std::atomic<uint32_t> since_micros_{0};  // the request's age when the current phase began
   std::atomic<uint32_t> injected_micros_{0};
+  std::atomic<uint32_t> wait_micros_{0};
+  std::atomic<bool> is_waiting_{false};
   std::atomic<Phase> phase_{Phase::kQueue};
   std::atomic<model::ShedReason> shed_{model::ShedReason::kNone};
   std::atomic<bool> client_closed_{false};
@@ -138,6 +153,9 @@ struct WorkTicket {
   }
   void enter(model::RequestPhase phase, WorkClock::time_point now) const {
     if (trace) trace->enter(phase, now);
+  }
+  void begin_wait(WorkClock::time_point now) const {
+    if (trace) trace->begin_wait(now);
   }
 };
 

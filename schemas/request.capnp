@@ -56,6 +56,7 @@ struct Answered {
   note @8 :Data;                # beside `batch`: what a step of a transaction says (schemas/transaction.capnp, StepNote)
   phaseMicros @9 :List(UInt32); # where the leader spent the time, by model::RequestPhase; older nodes send none
   shedReason @10 :UInt8;        # model::ShedReason
+  waitMicros @12 :UInt32;       # the longest wait for other work on the leader; older nodes send 0
 }
 
 # What a partition says of the shards of its table's streams.

@@ -5,6 +5,7 @@
 
 #include "actors/partition/partition_reads.h"
 #include "actors/partition/result_charges.h"
+#include "actors/replica/long_inputs.h"
 #include "actors/replica/replica_room.h"
 #include "actors/runtime/clock.h"
 #include "actors/replica/store_view.h"
@@ -172,6 +173,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (port->damaged) [[unlikely]] return done(api::internal_error("The partition is damaged on disk; see the server's log"));
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
   if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
+  if (call->trace) call->trace->begin_wait(os::WorkClock::now());
   using Task = api::PartitionTask;
   switch (call->task()) {
     case Task::kIndexWrite:
@@ -370,6 +372,10 @@ void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, con
                                   net::Done done, RequestBatch* batch) {
   auto gathered = std::make_shared<Gather<WrittenPart>>(
       call->batch().parts.size(), [done = std::move(done)](auto parts) mutable { done(answer_of_writes(std::move(parts))); });
+  uint64_t bytes = 0;
+  for (size_t i = 0; i < call->batch().parts.size(); ++i) {
+    if (const auto* part = dynamic_cast<const api::WriteRequest*>(call->batch_part(i).get())) bytes += part->put_bytes();
+  }
   // Queued one by one, they share a log entry there.
   for (size_t i = 0; i < call->batch().parts.size(); ++i) {
     auto written = [gathered, i](api::Result<api::Answer> result) {
@@ -378,7 +384,7 @@ void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, con
     };
     write(routes, port, *call,
           {cluster::item_action(call->batch_part(i), call->keys[i]), call->remembered_id(call->batch().parts[i]),
-           std::move(written), call->repeated},
+           std::move(written), call->repeated, {}, bytes > kLargeBatchBytes},
           batch);
   }
 }
@@ -412,6 +418,7 @@ struct PartitionServer::ItemsRead {
       needs_disk = true;
       storage::ReaderPool& pool = server.streams_.readers->for_disk();
       os::WorkTicket ticket = call->ticket();
+      ticket.begin_wait(os::WorkClock::now());
       return submit_read(pool, {std::move(*this), std::move(ticket)});
     }
     // Asked afterwards, since the store drops a deleted table's items without waiting for readers.

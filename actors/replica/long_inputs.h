@@ -1,5 +1,5 @@
-// Which inputs of a replica may make its turn long, because they bring large items or costly conditions. A thread that serves
-// other requests leaves such a turn to the replica's actor (turns.h).
+// Which inputs of a replica may make its turn long, because they bring large items or batches, costly conditions or the rows
+// of a job. A thread that serves other requests leaves such a turn to the replica's actor (turns.h).
 #pragma once
 
 #include <algorithm>
@@ -16,6 +16,8 @@ namespace stator::actors {
 // An item of this size takes about a millisecond to decode, copy and encode if it consists of the smallest values.
 inline constexpr uint32_t kLargeItemBytes = 32 * 1024;
 inline constexpr uint64_t kLongConditionWork = uint64_t{512} * 1024;
+// Loaders send many such batches at once, and together these hold a thread for milliseconds.
+inline constexpr uint64_t kLargeBatchBytes = uint64_t{8} * 1024;
 
 inline bool is_large_row(const LoadedRow& loaded) {
   return loaded.row.ok() && *loaded.row != nullptr &&
@@ -37,10 +39,13 @@ inline bool is_long_input(const ReplicaInput& input) {
   if (const auto* loaded = std::get_if<RowsLoaded>(&input)) return std::ranges::any_of(loaded->rows, is_large_row);
   const auto* write = std::get_if<WriteCall>(&input);
   if (write == nullptr) return false;
+  if (write->in_large_batch) return true;
   if (const auto* one = std::get_if<cluster::action::ClientWrite>(&write->action)) return is_long_write({&one->request, 1});
   if (const auto* step = std::get_if<cluster::action::TransactionStep>(&write->action))
     return is_long_write(step->request->parts);
-  return std::holds_alternative<cluster::action::BulkWindow>(write->action);
+  // Even a small load counts, because the kernel runs a thread promptly only while it has not used up its share of the CPU.
+  return std::holds_alternative<cluster::action::BulkWindow>(write->action) ||
+         std::holds_alternative<cluster::action::Load>(write->action);
 }
 
 }  // namespace stator::actors

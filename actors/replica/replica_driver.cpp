@@ -421,6 +421,7 @@ void ReplicaDriver::change_role(const raft::SoftState& soft) {
   const raft::Term term = soft.role == raft::Role::kLeader ? soft.term : 0;
   if (std::exchange(lead_term_, term) == term) return;
   leader_.reset();
+  commit_wait_ = {};
   if (services_.room) services_.room->set_stalled_backlog(false);
   if (term != 0 && events_.elected) leader_ = events_.elected(*replica_);
 }
@@ -464,6 +465,11 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
       snapshots_.install(std::move(work));
       continue;
     }
+    if (lead_term_ != 0 && !work.entries.empty()) {
+      uint64_t bytes = 0;
+      for (const raft::Entry& entry : work.entries) bytes += entry.data ? entry.data->size() : 0;
+      commit_wait_.proposed(work.entries.back().index, bytes, os::WorkClock::now());
+    }
     storage::Submission submission;
     submission.update.replica = address_;
     submission.update.hard_state = work.hard_state;
@@ -486,6 +492,7 @@ void ReplicaDriver::apply(std::vector<cluster::ApplyWork> works) {
     const bool split = state_.applied.range_epoch != work.state.range_epoch;
     state_.applied = std::move(work.state);
     const cluster::AppliedState& now = state_.applied;
+    commit_wait_.committed(now.index, timer_.now());
     if (split) new_ranges_.push_back({now.index, now.range, now.range_epoch});
     storage::ApplyBatch batch;
     batch.state = state_;
@@ -587,6 +594,7 @@ void ReplicaDriver::answer(cluster::Answered answered) {
   STATOR_ASSERT(!client.empty(), "a token is answered once");
   if (auto* writer = std::get_if<Writer>(&client.mapped())) {
     timer_.update(writer->watch);
+    if (writer->watch.trace) writer->watch.trace->add_wait(commit_wait_.latest());
     return writer->done(std::move(answered.result));
   }
   STATOR_ASSERT(!answered.result.ok(), "a read is answered by its job, or with an error");
@@ -656,7 +664,7 @@ void ReplicaDriver::start_read(cluster::Token token) {
   if (failed_) return;  // answered when this replica failed
   STATOR_ASSERT(!client.empty(), "a token names a waiting client");
   auto& read = std::get<ReadCall>(client.mapped());
-  read.ticket.enter(model::RequestPhase::kQueue, timer_.now());
+  read.ticket.begin_wait(timer_.now());
   if (TurnPass* pass = TurnPass::current(); pass && address_.partition) return pass->read(services_.readers, std::move(read));
   submit_read(services_.readers, std::move(read));
 }

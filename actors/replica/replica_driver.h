@@ -12,6 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "actors/replica/commit_wait.h"
 #include "actors/replica/write_timer.h"
 #include "actors/runtime/mailbox.h"
 #include "actors/replica/replica_input.h"
@@ -189,6 +190,7 @@ class ReplicaDriver {
   std::unordered_map<cluster::Token, Client> clients_;
   cluster::Token next_token_ = 1;
   WriteTimer timer_{services_.sender != nullptr};
+  CommitWait commit_wait_;  // of this term as the leader
   std::deque<ReplicaInput> parked_;
   std::optional<ReplicaMemory> memory_;  // none for group 0, which must never wait for tables, and after a failure
   std::list<std::pair<ReplicaInput, os::WorkClock::time_point>> deferred_;  // each with its time of arrival

@@ -33,6 +33,7 @@ struct WriteCall {
   net::Done done;
   bool repeated = false;  // cluster::Command's, as the others
   os::WorkTicket ticket = {};
+  bool in_large_batch = false;  // see long_inputs.h
 };
 
 // A step of a transaction. `keys`: of its parts.

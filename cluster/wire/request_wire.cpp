@@ -296,6 +296,7 @@ std::string encode_answer(const api::Result<api::Answer>& result, raft::Index ap
   out.setApplied(applied);
   if (times != nullptr) {
     out.setPhaseMicros(kj::arrayPtr(times->micros.data(), times->micros.size()));
+    out.setWaitMicros(times->wait_micros);
     out.setShedReason(static_cast<uint8_t>(times->shed));
   }
   if (response) {
@@ -360,6 +361,7 @@ model::RequestTimes read_request_times(schemas::Answered::Reader in) {
   model::RequestTimes times;
   const auto micros = in.getPhaseMicros();
   for (unsigned i = 0; i < micros.size() && i < times.micros.size(); ++i) times.micros[i] = micros[i];
+  times.wait_micros = in.getWaitMicros();
   if (in.getShedReason() < model::kShedReasonNames.size()) times.shed = static_cast<model::ShedReason>(in.getShedReason());
   return times;
 }

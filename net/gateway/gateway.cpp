@@ -34,7 +34,8 @@ using std::chrono::steady_clock;
 
 constexpr std::string_view kTailPath = "/streams/";
 // Larger bodies are parsed and authorized on the side thread.
-constexpr size_t kShortBodyBytes = 64 * 1024;
+constexpr size_t kShortBodyBytes = 16 * 1024;
+constexpr size_t kUnknownCallBytesMax = 64 * 1024;  // that are checked for their syntax
 
 // A packed body may be a thousand times as large as it looks.
 bool is_long_request(const HttpRequest& request) {
@@ -193,7 +194,7 @@ api::Result<std::shared_ptr<Dispatcher>> Gateway::authorize_tail(Exchange& excha
 void Gateway::respond_unknown(Exchange exchange, api::Error error) {
   const HttpRequest& request = exchange.request();
   // Neither a packed one nor a large one is looked at: reading it takes memory (body_parser.h).
-  if (!request.body.empty() && request.body.size() <= kShortBodyBytes && !request.header("content-encoding")) {
+  if (!request.body.empty() && request.body.size() <= kUnknownCallBytesMax && !request.header("content-encoding")) {
     if (auto syntax = parser_.find_syntax_error(exchange)) error = std::move(*syntax);
   }
   responder_.error(std::move(exchange), nullptr, std::move(error));
@@ -289,7 +290,6 @@ void Gateway::execute(Exchange exchange, const ServedOperation& served, api::Req
   CallContext context = this->context(exchange, start);
   context.authorized_tables = std::move(authorized_tables);
   std::string& body = exchange.request().body;
-  exchange.trace()->set_bytes(body.size());
   const bool keeps_body = options_.explains_requests && body.size() <= kExplainedBodyBytesMax;
   if (needs_body(dispatcher_, *served.operation)) {
     if (keeps_body) exchange.charge_always(body.size());

@@ -112,28 +112,8 @@ void GatewayMetrics::count_request(const ServedOperation& served, const api::Req
   count_outcome(&served, &request, outcome, seconds, tables_of_parts(*served.operation, request, parts));
 }
 
-void GatewayMetrics::count_delay(const ServedOperation& served, const os::RequestTrace& trace, const CallOutcome& outcome,
-                                 uint64_t bytes) const {
-  if (options_.delays == nullptr || !served.client_work || trace.injected_micros() != 0) return;
-  using enum model::RequestPhase;
-  const model::RequestTimes times = trace.times(outcome.end);
-  const auto time_in = [&](model::RequestPhase phase) { return std::chrono::microseconds(times.micros_in(phase)); };
-  std::string_view table = outcome.request->table_name;
-  if (count_parts(*served.operation, *outcome.request, outcome.answer) != 0)
-    table = table_of_part(*served.operation, *outcome.request, 0);
-  os::TimedRequest request{.kind = std::hash<std::string_view>()(table),
-                           .bytes = trace.bytes() + bytes,
-                           .served = time_in(kForwarding) + time_in(kReplication)};
-  const bool reads = is_read(*outcome.request);
-  for (const uint64_t part : {uint64_t{served.counted_as}, trace.place().value_or(os::RequestPlace{}).node, uint64_t{reads},
-                              uint64_t{times.micros_in(kForwarding) != 0}, uint64_t{times.micros_in(kReplication) != 0},
-                              uint64_t{outcome.error.size()}})
-    request.kind = request.kind * 1021 + part;
-  // The size of a page or a search does not tell how much it has read, so that time has no usual value.
-  if (!reads || served.client_work == model::WorkClass::kItem) request.served += time_in(kDisk);
-  // A request with several parts seems to be in a queue from when its first part has ended.
-  (served.operation->kind() == api::OperationKind::kItem ? request.queued : request.served) += time_in(kQueue);
-  options_.delays->add(request, outcome.end);
+void GatewayMetrics::count_delay(const ServedOperation& served, const os::RequestTrace& trace) const {
+  if (options_.delays != nullptr && served.client_work) options_.delays->add(trace.longest_wait());
 }
 
 void GatewayMetrics::record(Exchange& exchange, const CallOutcome& outcome, std::string_view id, uint16_t status) const {

@@ -32,9 +32,8 @@ class GatewayMetrics {
   void record_refusal(const api::Error& error);
   void count_error(const ServedOperation* served, const api::Error& error, const api::Request* request = nullptr);
   void count_answer(const ServedOperation& served, const api::Request& request, const api::Answer& answer, double seconds);
-  // Reports a parsed request to the budget of background work. `bytes` is the size of its response.
-  void count_delay(const ServedOperation& served, const os::RequestTrace& trace, const CallOutcome& outcome,
-                   uint64_t bytes) const;
+  // Reports a parsed request to the budget of background work.
+  void count_delay(const ServedOperation& served, const os::RequestTrace& trace) const;
   void count_outcome(const ServedOperation* served, const api::Request* request, monitoring::RequestOutcome outcome,
                      double seconds, std::span<const std::string_view> tables);
   // An exception, mostly for lack of memory, has dropped an exchange, which then responded with status 500.

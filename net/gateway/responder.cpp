@@ -81,7 +81,7 @@ void Responder::answer(Exchange exchange, const ServedOperation& served, const a
   const CallOutcome outcome{served.operation->name(), &request, &answer};
   const std::chrono::duration<double> taken = outcome.end - start;
   metrics_.count_answer(served, request, answer, taken.count());
-  metrics_.count_delay(served, *exchange.trace(), outcome, body.size());
+  metrics_.count_delay(served, *exchange.trace());
   HttpResponse response;
   response.content_type = answer_type(exchange.request());
   response.body = std::move(body);
@@ -98,8 +98,7 @@ void Responder::error(Exchange exchange, const ServedOperation* served, const ap
   const std::string_view operation = served == nullptr ? "unknown" : served->operation->name();
   const bool failed = !is_ordinary_result(exchange.request(), operation, error.code);
   const CallOutcome outcome{operation, request, nullptr, api::error_shape(error.code).name, failed, error.message};
-  if (served != nullptr && request != nullptr && response.status < 500)
-    metrics_.count_delay(*served, *exchange.trace(), outcome, response.body.size());
+  if (served != nullptr && request != nullptr && response.status < 500) metrics_.count_delay(*served, *exchange.trace());
   send(std::move(exchange), std::move(response), outcome);
 }
 

@@ -31,8 +31,7 @@ ServedOperations::ByName ServedOperations::index(std::span<const api::Operation*
   for (const api::Operation* operation : operations) {
     const std::string_view name = operation->name();
     const api::OperationProperties* properties = api::find_properties(*operation);  // null in tests only
-    std::optional<model::WorkClass> client_work;
-    if (properties != nullptr && properties->counts_as_client && is_on_items(*operation)) client_work.emplace(properties->work);
+    const bool client_work = properties != nullptr && properties->counts_as_client && is_on_items(*operation);
     served.emplace(name, ServedOperation{operation, metrics.operation(name), api::find_access_rule(*operation),
                                          metrics.requests().add_operation(name, is_on_items(*operation)),
                                          properties != nullptr && properties->work == model::WorkClass::kSearch, client_work});

@@ -19,7 +19,7 @@ struct ServedOperation {
   const access::Rule* rule;  // null in tests only: then no user may call it
   monitoring::RequestCounts::OperationId counted_as;
   bool is_search;
-  std::optional<model::WorkClass> client_work;  // empty unless background work gives way to it
+  bool client_work;  // background work gives way to it
 };
 
 class ServedOperations {

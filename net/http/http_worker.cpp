@@ -12,6 +12,7 @@
 #include "net/socket/input_age.h"
 #include "os/executor.h"
 #include "os/random.h"
+#include "os/time_slice.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
@@ -145,6 +146,7 @@ void HttpWorker::start() {
     pthread_setname_np(pthread_self(), name.c_str());
     // A side thread is there for long work, and no client waits for a slow page of the admin port.
     const bool may_be_slow = index_ >= shared_->threads || shared_->thread_name == "admin";
+    if (!may_be_slow) os::shorten_time_slice();
     os::Executor executor(name, may_be_slow ? os::Executor::Backlog::kReported : os::Executor::Backlog::kWhileBusy);
     const os::RunningJob running(executor);
     run();
@@ -184,6 +186,7 @@ void HttpWorker::join() {
   boost::asio::post(io_, [this] {
     stopping_ = true;
     sweep_timer_.cancel();
+    loop_delay_.cancel();
     const auto connections = connections_;
     for (const auto& connection : connections) connection->close();
     dirty_.clear();

@@ -24,6 +24,7 @@
 
 #include "net/http/exchange.h"
 #include "net/http/http_server.h"
+#include "net/http/loop_delay.h"
 #include "net/socket/stream_socket.h"
 #include "os/memory_budget.h"
 
@@ -119,6 +120,7 @@ class HttpWorker {
   bool draining() const { return draining_; }
   // Returns when this thread last found that it had stood still, which may be `now`.
   std::chrono::steady_clock::time_point last_stall(std::chrono::steady_clock::time_point now);
+  LoopDelay& loop_delay() { return loop_delay_; }
   // When a connection that begins at `now` is old enough to be closed.
   std::chrono::steady_clock::time_point retirement_time(std::chrono::steady_clock::time_point now) const;
   // The Date header's value now.
@@ -135,6 +137,7 @@ class HttpWorker {
   boost::asio::io_context io_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   boost::asio::steady_timer sweep_timer_;
+  LoopDelay loop_delay_{io_};
   const std::shared_ptr<Mailbox> mailbox_;
   std::thread thread_;
 

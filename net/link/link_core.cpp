@@ -9,6 +9,7 @@
 
 #include "model/assert.h"
 #include "os/executor.h"
+#include "os/time_slice.h"
 
 namespace stator::net {
 namespace {
@@ -45,6 +46,7 @@ void LinkCore::run() {
   schedule_sweep(steady_clock::now());
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "link");
+    os::shorten_time_slice();
     os::Executor executor("link", os::Executor::Backlog::kWhileBusy);
     const os::RunningJob running(executor);
     io_.run();

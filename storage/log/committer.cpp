@@ -3,6 +3,7 @@
 
 #include <chrono>
 
+#include "os/time_slice.h"
 #include "storage/files/thread_name.h"
 
 namespace stator::storage {
@@ -16,6 +17,7 @@ Error stopped_committer() { return Error{ErrorCode::kClosed, "The committer has 
 Committer::Committer(LogStore& log, CommitterLimits limits, StorageObserver& observer, CallbackScope scope)
     : log_(log), observer_(observer), scope_(scope), queue_(limits), thread_([this] {
         name_this_thread("committer");
+        os::shorten_time_slice();
         run();
       }) {}
 

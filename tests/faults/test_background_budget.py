@@ -21,7 +21,7 @@ def test_slow_syncs_lower_the_rate_of_a_node_without_clients_until_the_clients_l
             yield nodes.metric(3, RATE)
 
     def falls_with_slow_syncs():
-        # A new leader has no usual latency yet, so each attempt begins with quick puts.
+        # A new leader does not know yet how quick a commit can be, so each attempt begins with quick puts.
         list(rates_during_puts())
         with disk.delayed(100):
             return any(rate < INITIAL_RATE for rate in rates_during_puts())

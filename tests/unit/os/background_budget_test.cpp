@@ -1,5 +1,5 @@
 // Goal: the rate of background work settles where clients begin to notice it, every class of work gets its minimum, and only
-// unusual delays count.
+// waits for other work count.
 #include "os/background_budget.h"
 
 #include <gtest/gtest.h>
@@ -10,6 +10,7 @@
 
 #include "os/client_delays.h"
 #include "os/once_value.h"
+#include "os/request_trace.h"
 #include "tests/simulation/seeds.h"
 
 namespace stator::os {
@@ -39,7 +40,7 @@ struct LoadedMachine {
 TEST(BackgroundRate, SettlesAtWhatClientsLeaveAndFollowsChanges) {
   const auto seeds = simulation::Seeds::of_environment(100);
   for (uint64_t seed = seeds.first; seed < seeds.first + seeds.count; ++seed) {
-    LoadedMachine machine{std::mt19937_64(seed), uint64_t{40} << (seed % 8)};
+    LoadedMachine machine{std::mt19937_64(seed), uint64_t{100} << (seed % 8)};
     for (int change = 0; change < 4; ++change) {
       const double spare = std::uniform_real_distribution(20e6, 500e6)(machine.random);
       machine.run(spare, 100);
@@ -52,7 +53,7 @@ TEST(BackgroundRate, SettlesAtWhatClientsLeaveAndFollowsChanges) {
 
 TEST(BackgroundRate, KeepsItsMinimumAndIsUnlimitedOnceClientsHaveLeft) {
   BackgroundRate rate;
-  for (int i = 0; i < 15; ++i) rate.update({10, 10}, 1'000'000);
+  for (int i = 0; i < 20; ++i) rate.update({10, 10}, 1'000'000);
   EXPECT_EQ(rate.per_second(), BackgroundRate::kMin);
   for (int i = 0; i < 9; ++i) rate.update({}, 1'000'000);
   EXPECT_EQ(rate.per_second(), BackgroundRate::kMin) << "this may be a stall";
@@ -66,6 +67,19 @@ TEST(BackgroundRate, NewWorkStartsModeratelyAndSpeedsUpQuickly) {
   EXPECT_EQ(rate.per_second(), BackgroundRate::kInitial);
   for (int i = 0; i < 10; ++i) rate.update({0, 5}, i % 5 == 0 ? 256'000 : 0);  // its commits are slow
   EXPECT_EQ(rate.per_second(), BackgroundRate::kMax);
+}
+
+TEST(BackgroundRate, AFewRequestsHoldItDownOnlyIfManyOfThemAreLate) {
+  const auto rate_after = [](const std::vector<model::LateRequests>& periods) {
+    BackgroundRate rate;
+    for (int i = 0; i < 200; ++i) {
+      for (const model::LateRequests& requests : periods) rate.update(requests, 1'000'000);
+    }
+    return rate.per_second();
+  };
+  EXPECT_EQ(rate_after({{2, 5}, {0, 5}, {0, 5}, {0, 5}}), BackgroundRate::kMax);
+  EXPECT_EQ(rate_after({{2, 5}}), BackgroundRate::kMin);
+  EXPECT_EQ(rate_after({{1, 1}, {}, {}}), BackgroundRate::kMin) << "a single client that waits for each request";
 }
 
 TEST(BackgroundRate, RequestsThatAreLateAnywayDoNotHoldItDownUnlessMostAre) {
@@ -144,33 +158,36 @@ TEST(BackgroundBudget, WaitingWorkResumesWhenClientsLeave) {
   EXPECT_EQ(pacer.pause().count(), 0);
 }
 
-class ClientDelaysTest : public testing::Test {
- protected:
-  // Sends the request a thousand times a second, and returns how often it was late.
-  uint64_t late(const TimedRequest& request, uint64_t count = 1000) {
-    for (uint64_t i = 0; i < count; ++i) delays_.add(request, now_ += milliseconds(1));
-    const model::LateRequests counted = delays_.take();
-    EXPECT_EQ(counted.all, count);
-    return counted.late;
-  }
-
- private:
-  ClientDelays delays_;
-  std::chrono::steady_clock::time_point now_{std::chrono::hours(1)};
-};
-
-TEST_F(ClientDelaysTest, ADistantNodeOrALargeItemIsNoDelay) {
-  EXPECT_EQ(late({.kind = 1, .served = milliseconds(1)}), 0U);
-  EXPECT_EQ(late({.kind = 2, .served = milliseconds(80)}), 0U);
-  EXPECT_EQ(late({.kind = 1, .bytes = 400'000, .served = milliseconds(40)}), 0U);
-  EXPECT_EQ(late({.kind = 1, .served = milliseconds(40)}), 1000U);
+TEST(ClientDelays, CountsLongWaitsAndFailuresAsLate) {
+  ClientDelays delays;
+  delays.add(ClientDelays::kToleratedWait);
+  delays.add(2 * ClientDelays::kToleratedWait);
+  delays.add_failure();
+  EXPECT_EQ(delays.take(), (model::LateRequests{2, 3}));
+  EXPECT_EQ(delays.take(), model::LateRequests{});
 }
 
-TEST_F(ClientDelaysTest, ASlowerDiskBecomesUsualButAQueueDoesNot) {
-  late({.served = milliseconds(1)});
-  EXPECT_GT(late({.served = milliseconds(20)}, 60'000), 5000U);
-  EXPECT_EQ(late({.served = milliseconds(20)}), 0U);
-  EXPECT_EQ(late({.kind = 1, .queued = milliseconds(20)}, 60'000), 60'000U);
+TEST(RequestWaits, ARequestsOwnWorkIsNoWait) {
+  using enum model::RequestPhase;
+  const WorkClock::time_point start;
+  RequestTrace trace(start);
+  trace.begin_wait(start + milliseconds(10));  // it was parsed
+  trace.begin_wait(start + milliseconds(20));  // its second part is ready
+  trace.enter(kDisk, start + milliseconds(22));
+  trace.enter(kDisk, start + milliseconds(50));  // the second part starts after the first
+  trace.enter(kQueue, start + milliseconds(60));
+  trace.enter(kForwarding, start + milliseconds(90));  // the results were merged
+  EXPECT_EQ(trace.longest_wait(), milliseconds(2));
+}
+
+TEST(RequestWaits, AWaitOnTheLeaderCountsOnTheClientsNodeButTheDistanceDoesNot) {
+  const WorkClock::time_point start;
+  RequestTrace remote(start), local(start);
+  remote.add_wait(milliseconds(3));
+  remote.add_wait(milliseconds(1));
+  local.enter(model::RequestPhase::kForwarding, start);
+  local.returned(remote.times(start + milliseconds(5)), start + milliseconds(80));
+  EXPECT_EQ(local.longest_wait(), milliseconds(3));
 }
 
 }  // namespace

@@ -322,5 +322,12 @@ TEST(OperationCodecs, DamagedBytesAreRefusedOrCanBeUsed) {
   EXPECT_GT(refused, 1000U);
 }
 
+TEST(ForwardedResponse, CarriesTheTimesOfTheLeader) {
+  const model::RequestTimes times{.micros = {1, 2, 3, 4, 5}, .wait_micros = 6};
+  const ForwardAnswer decoded = decode_answer(encode_answer(api::internal_error("It failed"), 0, &times));
+  EXPECT_EQ(decoded.times.micros, times.micros);
+  EXPECT_EQ(decoded.times.wait_micros, 6U);
+}
+
 }  // namespace
 }  // namespace stator::cluster
