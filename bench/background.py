@@ -1,23 +1,26 @@
-"""The rates of background jobs, and the latency of clients meanwhile, on three nodes that are 1 ms apart. Needs root.
+"""The rates of background jobs, and the latency of clients meanwhile, on one node and on three. Needs root.
 
-    deploy/python bench/background.py --cores 2,4                                the published table and chart
+    deploy/python bench/background.py                                            the published table and chart
     deploy/python bench/background.py --baseline OTHER/stator --events backup    one job, beside another build
 
 The events run beside a steady application. The jobs among them also run alone, and beside a few gets. Each of these three scenarios
-has a new cluster, so that a job always finds the same data.
+has a new cluster, so that a job always finds the same data. Three nodes are 1 ms apart. They delay each other in a way that none of
+them can control, so a single node is measured too, on a core of its own.
 """
 
 import argparse
 import collections
+import contextlib
 import importlib
 import json
 import math
+import os
 import pathlib
 import random
 import re
 import shutil
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from comparison import (
@@ -159,15 +162,33 @@ def summarize(events: dict[str, Raw], calls: Sequence[open_loop.Call], start: fl
     return {"events": events, "timeline": {str(second): p99_ms(by_second[second]) for second in seconds}}
 
 
-def measure(binary: pathlib.Path, cores: int, scenario: str, chosen: argparse.Namespace) -> Raw:
+@contextlib.contextmanager
+def cluster(binary: pathlib.Path, count: int, cores: int, flags: Sequence[str]) -> Iterator[Any]:
+    if count > 1:
+        with zones.cluster(binary, ROUND_TRIP_MS, PARTITIONS, [f"--cores={cores}", *flags]) as nodes:
+            yield nodes
+        return
+    own, *others = everywhere = sorted(os.sched_getaffinity(0))
+    try:
+        os.sched_setaffinity(0, [own])  # The node inherits this, and the clients the next one.
+        with zones.cluster(binary, None, 1, flags, count=1) as nodes:
+            os.sched_setaffinity(0, others or [own])
+            yield nodes
+    finally:
+        os.sched_setaffinity(0, everywhere)
+
+
+def measure(binary: pathlib.Path, count: int, scenario: str, chosen: argparse.Namespace) -> Raw:
     measured = {}
     with shared.scratch_folder() as folder:
-        flags = [f"--cores={cores}", "--memory=2GB", f"--archive={folder / 'archive'}", *chosen.flags]
-        with zones.cluster(binary, ROUND_TRIP_MS, PARTITIONS, flags) as nodes:
+        flags = ["--memory=2GB", f"--archive={folder / 'archive'}", *chosen.flags]
+        with cluster(binary, count, chosen.cores, flags) as nodes:
             events = Events(nodes, chosen.items, work.write_noise(folder, 1).read_text())
             with open_loop.running([place.port for place in nodes.places[: STOPPED_NODE - 1]], clients_of(scenario)) as calls:
                 start = time.monotonic() + PAUSE_S
-                for name in (name for name in chosen.events if scenario == "steady" or name in JOBS):
+                for name in chosen.events:
+                    if (scenario != "steady" and name not in JOBS) or (count == 1 and name in ("restart", "rebuild")):
+                        continue
                     time.sleep(PAUSE_S)
                     began = time.monotonic()
                     getattr(events, name)()
@@ -181,7 +202,8 @@ def measure(binary: pathlib.Path, cores: int, scenario: str, chosen: argparse.Na
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], allow_abbrev=False)
-    parser.add_argument("--cores", type=options.numbers, default=[2], metavar="N,...", help="the nodes' --cores, with a run for each [2]")
+    parser.add_argument("--nodes", type=options.some_of(["1", "3"]), default=["1", "3"], metavar="N,...", help="with a run for each [1,3]")
+    parser.add_argument("--cores", type=options.at_least(1), default=2, metavar="N", help="the --cores of each of three nodes [2]")
     parser.add_argument("--items", type=options.at_least(1000), default=ITEMS_MIN, help=f"items of 1 KB that the jobs move [{ITEMS_MIN}]")
     parser.add_argument("--baseline", type=pathlib.Path, metavar="PATH", help="another build to measure; it is not published")
     for flag, known in (("--events", list(EVENTS)), ("--scenarios", list(SCENARIOS))):
@@ -201,14 +223,14 @@ def parse() -> argparse.Namespace:
 def main() -> None:
     chosen = parse()
     binaries = {"stator": chosen.binary} | ({"baseline": chosen.baseline.resolve()} if chosen.baseline else {})
-    servers: Raw = {name: {str(cores): {} for cores in chosen.cores} for name in binaries}
+    servers: Raw = {name: {count: {} for count in chosen.nodes} for name in binaries}
     seconds = dict.fromkeys(binaries, 0.0)
-    for cores in chosen.cores:
+    for count in chosen.nodes:
         for scenario in chosen.scenarios:
             for name, binary in binaries.items():
-                say(f"{name}, --cores {cores}, {scenario}")
+                say(f"{name}, --nodes {count}, {scenario}")
                 began = time.monotonic()
-                servers[name][str(cores)][scenario] = measure(binary, cores, scenario, chosen)
+                servers[name][count][scenario] = measure(binary, int(count), scenario, chosen)
                 seconds[name] += time.monotonic() - began
     raw = {"command": options.command("bench/background.py"), "rounds": 1, "seconds": round(seconds["stator"]), "items": chosen.items}
     publish.report("background", raw | {"events": chosen.events, "scenarios": chosen.scenarios, "servers": servers}, chosen)

@@ -1,4 +1,4 @@
-"""The table and the chart of bench/background.py. A run holds the scenarios of one build with one value of --cores."""
+"""The table and the chart of bench/background.py. A run holds the scenarios of one build with one number of nodes."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def table_of(raw: Raw, runs: dict[str, Raw]) -> str:
         return " / ".join(value or tables.NOTHING for value in values) if any(values) else tables.NOTHING
 
     rows = [[EVENTS[name], *(cell([run[column] for run in by_run]) for column in columns)] for name, by_run in figures.items()]
-    return tables.table(f"Event, with `--cores` {' / '.join(runs)}", columns, rows)
+    return tables.table(f"Event, with {' / '.join(runs)} nodes", columns, rows)
 
 
 def text(raw: Raw) -> str:
@@ -74,7 +74,7 @@ def draw_events(events: dict[str, Raw], x_of: Callable[[float], float], top: flo
     return parts
 
 
-def draw_panel(cores: str, steady: Raw, seconds: float, decades: int, top: float, bottom: float) -> list[str]:
+def draw_panel(count: str, steady: Raw, seconds: float, decades: int, top: float, bottom: float) -> list[str]:
     left, right, color = 52, chart.WIDTH - 80, chart.COLORS["Stator"]
 
     def x_of(second: float) -> float:
@@ -91,18 +91,18 @@ def draw_panel(cores: str, steady: Raw, seconds: float, decades: int, top: float
     return [
         *parts,
         f'<polyline points="{points}" fill="none" stroke="{color}" stroke-width="2" stroke-linejoin="round"/>',
-        chart.label(right + 8, (top + bottom) / 2, f"--cores {cores}", color=color, more=' font-weight="bold"'),
+        chart.label(right + 8, (top + bottom) / 2, "1 node" if count == "1" else f"{count} nodes", color=color, more=' font-weight="bold"'),
     ]
 
 
 def chart_of(raw: Raw) -> str:
     """Each run has a panel, because its events begin at different times. All panels have the same scales."""
-    runs = {cores: run["steady"] for cores, run in raw["servers"][tables.OURS].items()}
+    runs = {count: run["steady"] for count, run in raw["servers"][tables.OURS].items()}
     seconds = max(int(second) + 1 for run in runs.values() for second in run["timeline"])
     decades = math.ceil(math.log10(max(10, *(ms for run in runs.values() for ms in run["timeline"].values()))))
     parts = chart.heading(4, TITLE, "p99 of each second's puts and gets in ms, on a logarithmic scale")
     height = (chart.HEIGHT - chart.TOP) / len(runs)
-    for number, (cores, run) in enumerate(runs.items()):
+    for number, (count, run) in enumerate(runs.items()):
         top = chart.TOP + number * height
-        parts += draw_panel(cores, run, seconds, decades, top + 32, top + height - 26)
+        parts += draw_panel(count, run, seconds, decades, top + 32, top + height - 26)
     return chart.image(TITLE, parts)

@@ -1,4 +1,4 @@
-"""Three nodes with a delay between them. Needs root."""
+"""Nodes with a delay between them. Needs root."""
 
 import contextlib
 import importlib
@@ -12,9 +12,9 @@ _nodes: Any = importlib.import_module("harness.nodes")
 
 
 @contextlib.contextmanager
-def cluster(binary: pathlib.Path, round_trip_ms: float, partitions: int, flags: Sequence[str]) -> Iterator[Any]:
+def cluster(binary: pathlib.Path, round_trip_ms: float | None, partitions: int, flags: Sequence[str], count: int = 3) -> Iterator[Any]:
     """Runs the harness's Nodes. Only this thread, and what it starts meanwhile, can reach them."""
     options = {"binary": binary, "round_trip_ms": round_trip_ms, "partitions_per_table": partitions, "args": flags}
-    with shared.scratch_folder() as folder, _nodes.prepared_nodes(folder, **options) as nodes:
+    with shared.scratch_folder() as folder, _nodes.prepared_nodes(folder, count, **options) as nodes:
         nodes.start()
         yield nodes
