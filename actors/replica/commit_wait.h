@@ -26,6 +26,7 @@ class CommitWait {
   void committed(raft::Index index, Clock::time_point now) {
     if (timed_index_ == 0 || index < timed_index_) return;
     timed_index_ = 0;
+    ended_ = now;
     const Clock::duration took = now - began_;
     if (quick_ == Clock::duration::zero()) quick_ = took;
     latest_ = std::max(took - own_time_ - 2 * quick_, Clock::duration::zero());
@@ -36,8 +37,9 @@ class CommitWait {
     quick_ += std::min((took - quick_) / 8, quick_ / 64);
   }
 
-  // The wait of the last entry that was timed.
-  Clock::duration latest() const { return latest_; }
+  // The wait of the last timed entry, unless that was committed before `arrival`. A write whose condition fails has no entry, and
+  // must not inherit the wait of an earlier one.
+  Clock::duration since(Clock::time_point arrival) const { return ended_ > arrival ? latest_ : Clock::duration::zero(); }
 
  private:
   static constexpr uint64_t kBytesPerMicro = 32;  // a slow disk or network takes this long for the entries themselves
@@ -45,6 +47,7 @@ class CommitWait {
 
   raft::Index timed_index_ = 0;
   Clock::time_point began_;
+  Clock::time_point ended_;
   Clock::duration own_time_{};
   Clock::duration quick_{};
   Clock::time_point next_estimate_;

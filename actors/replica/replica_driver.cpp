@@ -594,7 +594,7 @@ void ReplicaDriver::answer(cluster::Answered answered) {
   STATOR_ASSERT(!client.empty(), "a token is answered once");
   if (auto* writer = std::get_if<Writer>(&client.mapped())) {
     timer_.update(writer->watch);
-    if (writer->watch.trace) writer->watch.trace->add_wait(commit_wait_.latest());
+    if (writer->watch.trace) writer->watch.trace->add_wait(commit_wait_.since(writer->watch.arrival));
     return writer->done(std::move(answered.result));
   }
   STATOR_ASSERT(!answered.result.ok(), "a read is answered by its job, or with an error");

@@ -17,6 +17,7 @@ class WriteTimer {
   struct Watch {
     std::shared_ptr<os::RequestTrace> trace;
     os::WorkClock::duration counted{};  // the value of correction() that the trace has been given
+    os::WorkClock::time_point arrival{};
   };
 
   explicit WriteTimer(bool has_peers) : has_peers_(has_peers) {}
@@ -36,7 +37,7 @@ class WriteTimer {
 
   Watch watch(std::shared_ptr<os::RequestTrace> trace) const {
     if (trace) trace->enter(assumed_phase(), now_);
-    return {std::move(trace), correction()};
+    return {std::move(trace), correction(), now_};
   }
   // Brings the trace up to date. A write that never finishes needs this now and then, to show where it is stuck.
   void update(Watch& watch) const {

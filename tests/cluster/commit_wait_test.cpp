@@ -16,7 +16,7 @@ class CommitWaitTest : public testing::Test {
       wait_.proposed(++index_, bytes, now_);
       wait_.committed(index_, now_ += time);
     }
-    return wait_.latest();
+    return wait_.since(now_ - time);
   }
 
   CommitWait wait_;
@@ -49,7 +49,13 @@ TEST_F(CommitWaitTest, OverlappingEntriesAreNotMistakenForEachOther) {
   wait_.proposed(11, 0, now_ + milliseconds(30));
   wait_.committed(9, now_ + milliseconds(31));
   wait_.committed(11, now_ + milliseconds(50));
-  EXPECT_EQ(wait_.latest(), milliseconds(10));
+  EXPECT_EQ(wait_.since(now_ + milliseconds(30)), milliseconds(10));
+}
+
+TEST_F(CommitWaitTest, AWriteWithoutAnEntryDoesNotInheritAnEarlierWait) {
+  commit(milliseconds(1), 100);
+  EXPECT_GT(commit(milliseconds(20)).count(), 0);
+  EXPECT_EQ(wait_.since(now_ + milliseconds(1)).count(), 0);
 }
 
 }  // namespace
