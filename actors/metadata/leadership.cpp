@@ -234,6 +234,7 @@ std::string describe_missing_leaders(const ClusterView& view, const cluster::Clu
     missing += missing.empty() ? " (node " : ", node ";
     missing += std::to_string(id.value) + (peer.connection ? " has a new data folder, which holds no votes" : " is unreachable");
   }
+  if (state.nodes.empty()) return "the metadata has no leader: this node does not know the cluster's nodes yet";
   if (!missing.empty()) missing += ")";
   return (metadata ? std::string("the metadata has")
                    : std::to_string(leaderless) + (leaderless == 1 ? " partition has" : " partitions have")) +

@@ -41,7 +41,7 @@ std::string client_lines(const std::string& endpoint, bool auth, const std::stri
 }
 
 std::string dev_lines(const std::string& faults) {
-  std::string text = "  dev       POST /reset deletes all tables; `stator fault` injects errors\n";
+  std::string text = "  dev       POST /reset resets all tables; `stator fault` injects errors\n";
   api::json::Parser parser;
   const auto body = parser.parse(faults);
   for (const api::json::Value& fault : body ? api::json::objects_field(*body, "faults") : std::vector<api::json::Value>())

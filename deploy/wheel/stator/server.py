@@ -44,8 +44,8 @@ def binary() -> pathlib.Path:
     packaged = pathlib.Path(__file__).with_name("bin") / "stator"
     if not chosen and not packaged.exists():
         raise ServerError(
-            "this package has no server, which runs only on Linux: start Stator's image with --database-per-key and set "
-            "STATOR_TEST_SERVER (see docs/develop/shared_server.md in Stator's repository)"
+            "this package has no server: on Linux, set STATOR_BINARY to the program `stator`; elsewhere, start Stator's image with "
+            "--database-per-key and set STATOR_TEST_SERVER (see docs/develop/shared_server.md in Stator's repository)"
         )
     return pathlib.Path(chosen) if chosen else packaged
 
