@@ -235,7 +235,7 @@ def figures_of(size: Raw) -> dict[str, float | None]:
         "Overwrites per second": rate("put"),
         "Gets per second": rate("get"),
         "Disk reads of a get": scaled("get_reads"),
-        "Disk reads of a Query for a whole key": scaled("query_reads"),
+        "Disk reads of a Query that names one item": scaled("query_reads"),
         "Start after a kill, s": scaled("start"),
     }
 
@@ -246,12 +246,12 @@ def text(raw: Raw) -> str:
     rows = [[name, *(tables.NOTHING if one[name] is None else tables.number(one[name] or 0) for one in columns.values())] for name in figures_of({})]
     introduction = (
         f"A cgroup limits each server and its page cache to {raw['memory_mib']} MiB. Items have {raw['item_bytes']:,} bytes, which compress "
-        f"to about 0.6, and are loaded in batches. Overwrites and gets of random items follow at once, on {raw['connections']} connections."
+        f"to about 60 % of that, and are loaded in batches. Overwrites and gets of random items follow at once, on {raw['connections']} connections."
     )
     notes = []
     for run in filter(lambda run: "failed_after" in run, runs):
-        cause = f"did not load the next size within {run['timeout']} s" if run.get("timeout") else "failed"
-        notes.append(f"{run['title']} {cause}, and ended with more than {run['failed_after']:,} items.")
+        cause = f"did not finish loading within {run['timeout']} s" if run.get("timeout") else "failed"
+        notes.append(f"{run['title']} {cause}. Before that, it had loaded {run['failed_after']:,} items.")
     if "db_bench" in raw["servers"]:
         notes.append("`db_bench` is RocksDB without a server or a Raft log, so only its disk traffic is shown.")
     for run in runs:
