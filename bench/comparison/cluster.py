@@ -102,8 +102,11 @@ def row_of(name: str, by_name: dict[str, list[Sample]]) -> list[str]:
 
 def text(raw: Raw) -> str:
     columns = ["Puts per second", "p50, ms", "p99, ms", "p99 of the worst round, ms", "CPU time per put, µs"]
-    parts = ["Each put of 100 B is synced on a majority before the response. The number in brackets is the rate divided by etcd's. "
-             "The CPU time is that of all processes of a cluster together."]
+    introduction = (
+        "Each put of 100 B is synced on a majority before the response. The number in brackets is the rate divided by etcd's. "
+        "The CPU time is that of all processes of a cluster together."
+    )
+    parts = [introduction]
     for connections, by_name in samples_of(raw).items():
         parts.append(tables.table(f"Target of {connections} connections", columns, [row_of(name, by_name) for name in TITLES if name in by_name]))
     return "\n\n".join(parts)

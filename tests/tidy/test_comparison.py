@@ -252,7 +252,7 @@ def test_a_failed_setting_is_published():
 def test_a_server_that_fails_beyond_memory_keeps_its_figures():
     run = {"title": "etcd", "sizes": [{"items": 1000, "get": rounds(700)}], "failed_after": 4000}
     written = beyond_memory.text({"servers": {"etcd": run}, "memory_mib": 64, "item_bytes": 100, "connections": 32})
-    for expected in ("| Gets per second | 700 |", "| Overwrites per second | - |", "etcd failed, and ended with more than 4,000 items."):
+    for expected in ("| Gets per second | 700 |", "| Overwrites per second | - |", "etcd failed. Before that, it had loaded 4,000 items."):
         assert expected in written
 
 
