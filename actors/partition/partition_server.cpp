@@ -393,6 +393,7 @@ void PartitionServer::read_here(PartitionPort& port, const std::shared_ptr<const
                                 net::Done done, RequestBatch* batch) {
   STATOR_ASSERT(!call->writes(), "a write goes to the leader");
   if (insights_.on()) done = insights_.counting(call, std::move(done));
+  if (call->trace) call->trace->begin_wait(os::WorkClock::now());
   port.read_here(read_job(port, call, std::move(done)), batch);
 }
 
