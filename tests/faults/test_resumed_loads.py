@@ -16,6 +16,8 @@ from harness.waiting import wait_until
 TEXT_BYTES = 30_000
 COUNT = 1000  # enough for four objects of a backup, and for several checkpoints
 ATTRIBUTES = ("pk", "sk", "day", "rank")
+# What precedes the number of an object. A copy that takes more than one archive interval also numbers its turns.
+ITEMS_PREFIX = r"/items/(?:\d+-)?"
 
 
 def key_schema(*names):
@@ -121,7 +123,7 @@ def test_a_restore_continues_after_a_kill(aws, env, own_server, tmp_path, source
     items = [make_item(number, "a") for number in range(COUNT)]
     tables.put_many(client, "source", items)
     restore = prepare_backup(client) if source == "backup" else prepare_history(client, items)
-    with stopped_at(aws, r"archive/.*/items/0*4\.jsonl\.zst", restore):
+    with stopped_at(aws, rf"archive/.*{ITEMS_PREFIX}0*4\.jsonl\.zst", restore):
         server.kill()
 
     requested = []
@@ -130,7 +132,7 @@ def test_a_restore_continues_after_a_kill(aws, env, own_server, tmp_path, source
     client = server.client()
     wait_until(lambda: client.describe_table(TableName="target")["Table"]["TableStatus"] == "ACTIVE", "the table is restored")
     assert_table_has(client, items, {"by-day": "day", "by-rank": "rank"})
-    assert min(map(int, re.findall(r"/items/(\d+)\.jsonl", " ".join(requested)))) >= 3
+    assert min(map(int, re.findall(rf"{ITEMS_PREFIX}(\d+)\.jsonl", " ".join(requested)))) >= 3
     assert server.metric("stator_log_written_bytes_total") < 0.6 * COUNT * TEXT_BYTES
 
 
