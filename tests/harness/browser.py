@@ -5,7 +5,7 @@ import shutil
 
 from playwright.sync_api import expect, sync_playwright
 
-from harness.waiting import DEADLINE_S
+from harness.waiting import DEADLINE_S, wait_until
 
 WAIT_MS = DEADLINE_S * 1000
 # A name that the browser resolves to this machine: a page there has no WebCrypto, like one on plain HTTP in a network.
@@ -51,7 +51,10 @@ class Console:
         self.page.goto(f"{admin}/console#/{view}")
 
     def follow(self, link):
+        """A click returns before the console has handled it. Until then, a locator would find the elements of the previous view."""
+        self.page.evaluate("() => { onhashchange = () => { window.handledHash = location.hash; }; onhashchange(); }")
         self.page.get_by_role("link", name=link, exact=True).first.click()
+        wait_until(lambda: self.page.evaluate("window.handledHash === location.hash"), f"the link {link} is followed")
 
     def card(self, title):
         return self.page.get_by_role("region", name=title, exact=True)
