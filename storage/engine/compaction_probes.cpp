@@ -6,6 +6,7 @@
 
 #include "os/random.h"
 #include "storage/engine/buffer_sizes.h"
+#include "storage/engine/internals/discarded_blocks.h"
 #include "storage/engine/key_layout.h"
 
 namespace stator::storage {
@@ -49,7 +50,7 @@ bool CompactionProbes::cover(StripeRange stripes) {
 
 bool CompactionProbes::probe() {
   const auto is_gone = [this](const Piece& piece) {
-    return !piece.table.empty() && !engine_.stripe(piece.stripe).env().discarded_bytes(piece.table);
+    return !piece.table.empty() && !engine_.discarded_blocks(piece.stripe).has_blocks_of(piece.table);
   };
   for (; !pieces_.empty() && is_gone(pieces_.back()); rounds_ = 0) pieces_.pop_back();
   if (pieces_.empty()) return true;
@@ -70,15 +71,10 @@ bool CompactionProbes::probe() {
     engine_.change_compaction_demand(-1);
     compacted = stripe.env().has_background_work() || bytes_compacted_by(stripe) != before;
   }
-  if (compacted && ++rounds_ < kProbeRoundsMax) return true;
+  if ((compacted || !piece.table.empty()) && ++rounds_ < kProbeRoundsMax) return true;
   rounds_ = 0;
   pieces_.pop_back();
   return true;
-}
-
-bool has_room_to_compact(const StripedEngine& engine, const std::vector<StoredRange>& dead) {
-  if (engine.spare_bytes() > 0) return true;
-  return !dead.empty() && engine.spare_bytes([&](const Engine& stripe) { return bytes_of_ranges(stripe, dead); }) > 0;
 }
 
 }  // namespace stator::storage

@@ -25,7 +25,7 @@ class CompactionProbes {
     size_t stripe = 0;
     StoredRange keys;
     bool required = false;   // it is probed without being measured; others are skipped once they are empty
-    std::string table = {};  // a discarded table; the piece is skipped once that is gone
+    std::string table = {};  // one with discarded blocks; the piece is probed until that is gone
   };
 
   // The engine outlives this.
@@ -54,9 +54,5 @@ uint64_t bytes_of_ranges(const Database& database, const std::vector<StoredRange
   for (const StoredRange& range : ranges) bytes += database.approximate_bytes(range.from, range.to);
   return bytes;
 }
-
-// Whether the disk has room for compactions that copy nothing of the ranges `dead`. Deleting a table is the way out of a full
-// disk, so its own size must not stand in the way.
-bool has_room_to_compact(const StripedEngine& engine, const std::vector<StoredRange>& dead);
 
 }  // namespace stator::storage

@@ -33,7 +33,14 @@ void CompactionScheduler::change_demand(int change) {
   changed_.notify_all();
 }
 
+void CompactionScheduler::change_hold(int change) {
+  const os::MutexLock lock(mutex_);
+  holds_ += change;
+  changed_.notify_all();
+}
+
 bool CompactionScheduler::is_due(size_t database, Clock::time_point now) const {
+  if (holds_ > 0 && databases_[database].need.level0_files < kLevel0FilesStopping) return false;
   return databases_[database].need.over_size || demand_ > 0 || (!optional_running_ && now >= next_optional_);
 }
 
@@ -81,7 +88,7 @@ void CompactionScheduler::postpone_optional() {
   changed_.notify_all();
 }
 
-void CompactionScheduler::run_in_turn(size_t database, const std::function<void()>& flush) {
+void CompactionScheduler::run_in_turn(const std::function<void()>& flush) {
   os::MutexLock lock(mutex_);
   ++claims_;
   changed_.wait(lock, [this]() REQUIRES(mutex_) { return stopped_ || running_ < limits_.concurrent; });
@@ -91,7 +98,6 @@ void CompactionScheduler::run_in_turn(size_t database, const std::function<void(
   lock.unlock();
   flush();
   lock.lock();
-  changed_.wait(lock, [&]() REQUIRES(mutex_) { return stopped_ || !databases_[database].hurrying; });
   --running_;
   --flushes_;
   changed_.notify_all();
@@ -128,14 +134,12 @@ void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& 
   self.is_extra = counted && running_ - flushes_ >= limits_.concurrent;
   running_ += counted ? 1 : 0;
   self.compacting = counted;
-  self.hurrying = !counted;
   optional_running_ = optional_running_ || optional;
   lock.unlock();
   const uint64_t bytes = work();
   lock.lock();
   running_ -= counted ? 1 : 0;
   self.compacting = false;
-  self.hurrying = false;
   self.is_extra = false;
   if (optional) {
     optional_running_ = false;

@@ -54,9 +54,8 @@ class CompactionScheduler {
 
   // Calls `work` when it may start. It returns the bytes that it wrote.
   void run(size_t database, const std::function<uint64_t()>& work);
-  // Calls `flush`, which makes the database's work urgent, in the place of a compaction and before those that wait. LevelDB may
-  // begin a compaction during that urgency, so the place is held until that has ended too.
-  void run_in_turn(size_t database, const std::function<void()>& flush);
+  // Calls `flush` in the place of a compaction, and before those that wait.
+  void run_in_turn(const std::function<void()>& flush);
   // Called by the work of run() between its pieces. Returns whether it offered the processor to other threads.
   bool yield(size_t database);
   void postpone_optional();
@@ -67,6 +66,8 @@ class CompactionScheduler {
   void change_urgency(size_t database, int change);
   // Counts the reasons for which optional compactions are not held to their rate.
   void change_demand(int change);
+  // Counts the reasons for which no compaction starts, unless LevelDB has stopped writers for it.
+  void change_hold(int change);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -74,7 +75,6 @@ class CompactionScheduler {
     int urgency = 0;
     CompactionNeed need;
     bool compacting = false;  // with work that was not urgent
-    bool hurrying = false;    // with work that was
     bool is_extra = false;    // its compaction runs beyond CompactionLimits::concurrent
   };
   bool is_due(size_t database, Clock::time_point now) const REQUIRES(mutex_);
@@ -91,6 +91,7 @@ class CompactionScheduler {
   size_t claims_ GUARDED_BY(mutex_) = 0;           // threads that wait for a place in run_in_turn()
   size_t flushes_ GUARDED_BY(mutex_) = 0;          // those that have one; running_ includes them
   int demand_ GUARDED_BY(mutex_) = 0;
+  int holds_ GUARDED_BY(mutex_) = 0;
   bool optional_running_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;
   Clock::time_point next_optional_ GUARDED_BY(mutex_);

@@ -9,6 +9,7 @@
 #include "model/assert.h"
 #include "model/text.h"
 #include "storage/engine/counting_comparator.h"
+#include "storage/engine/internals/memory_table.h"
 #include "storage/engine/lost_rows.h"
 #include "storage/engine/table_cache.h"
 #include "storage/files/manifest.h"
@@ -32,14 +33,6 @@ leveldb::ReadOptions read_options(const EngineOptions& engine, const leveldb::Sn
   options.fill_cache = fill_cache;
   options.snapshot = snapshot;
   return options;
-}
-
-// Removes the first column from a line of LevelDB's statistics, and returns it if it is a number.
-std::optional<uint64_t> take_column(std::string_view& line) {
-  line = model::trimmed(line, " ");
-  const std::string_view column = line.substr(0, line.find(' '));
-  line.remove_prefix(column.size());
-  return model::to_number<uint64_t>(column);
 }
 
 }  // namespace
@@ -146,10 +139,7 @@ std::optional<Error> Engine::lost(std::string_view first, std::string_view last)
 
 void Engine::write_memory_table() {
   env_->release_background();  // or a manual one would wait for ever
-  // Compacting a range that holds nothing writes the memory table out first, and does nothing else.
-  const std::string behind_all(32, '\xff');
-  const leveldb::Slice key(behind_all);
-  db_->CompactRange(&key, &key);
+  flush_memory_table(*db_, *env_);
   const os::MutexLock lock(levels_mutex_);
   levels_as_of_.reset();  // The caller may ask before the background thread has counted the change.
 }
@@ -158,7 +148,7 @@ Result<void> Engine::flush() {
   if (auto failed = failure()) return Failure(std::move(*failed));
   write_memory_table();
   leveldb::WriteBatch nothing;
-  return write(nothing, true);  // reports what CompactRange could not
+  return write(nothing, true);  // reports a failure of the background thread
 }
 
 std::vector<Engine::Level> Engine::levels() const {
@@ -167,14 +157,8 @@ std::vector<Engine::Level> Engine::levels() const {
   if (levels_as_of_ == changes) return levels_;
   std::string table;
   db_->GetProperty("leveldb.stats", &table);
-  std::vector<Level> levels;
-  for (const std::string_view line : model::split(table, '\n')) {
-    std::string_view rest = line;
-    const auto number = take_column(rest), files = take_column(rest), mebibytes = take_column(rest);
-    if (number && files && mebibytes) levels.push_back({*number, *files, *mebibytes << 20});  // else it is a heading
-  }
   levels_as_of_ = changes;
-  return levels_ = levels;
+  return levels_ = parse_levels(table);
 }
 
 Result<std::vector<Engine::Table>> Engine::tables() const {
@@ -195,33 +179,12 @@ uint64_t Engine::memory_bytes(bool with_cache) const {
   return with_cache ? bytes : bytes - std::min<uint64_t>(bytes, cache_->TotalCharge());
 }
 
-// The limits are those of LevelDB's doc/impl.md: four files at level 0, and 10^L MiB at level L.
-bool Engine::is_over_size() const {
-  for (const Level& level : levels()) {
-    uint64_t bytes_max = 1 << 20;
-    for (size_t i = 0; i < level.number; ++i) bytes_max *= 10;
-    if (level.number == 0 ? level.files >= 4 : level.bytes > bytes_max) return true;
-  }
-  return false;
-}
+void Engine::empty_block_cache() const { cache_->Prune(); }
 
-// A compaction takes all of levels 0 and 1, or usually 13 tables of two other levels. LevelDB may widen it to 25
-// (ExpandedCompactionByteSizeLimit in its db/version_set.cc).
+bool Engine::is_over_size() const { return std::ranges::any_of(levels(), storage::is_over_size); }
+
 uint64_t Engine::room_for_compaction(uint64_t dead_bytes) const {
-  constexpr uint64_t kTablesPerCompaction = 25;
-  std::string usage;  // of the memory tables and the cache
-  db_->GetProperty("leveldb.approximate-memory-usage", &usage);
-  const uint64_t in_memory = std::strtoull(usage.c_str(), nullptr, 10);
-  const uint64_t flushed = in_memory - std::min<uint64_t>(in_memory, cache_->TotalCharge());
-  uint64_t upper = 0, lower = 0, lower_files = 0;
-  for (const Level& level : levels()) {
-    (level.number <= 1 ? upper : lower) += level.bytes;
-    lower_files += level.number <= 1 ? 0 : level.files;
-  }
-  // An earlier start may have chosen larger files. Up to twice the size, the usual 13 still fit.
-  const uint64_t table_bytes = std::max<uint64_t>(options_.table_bytes, lower / std::max<uint64_t>(lower_files, 1) / 2);
-  const uint64_t live = upper + lower - std::min(upper + lower, dead_bytes);
-  return flushed + std::min(live, upper + kTablesPerCompaction * table_bytes);
+  return memory_bytes(false) + compaction_output_bytes(levels(), options_.table_bytes, dead_bytes);
 }
 
 int Engine::level0_files() const {

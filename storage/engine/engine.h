@@ -14,6 +14,7 @@
 #include "leveldb/db.h"
 #include "leveldb/write_batch.h"
 #include "os/mutex.h"
+#include "storage/engine/internals/levels.h"
 #include "storage/files/env.h"
 #include "storage/files/error.h"
 #include "storage/files/observer.h"
@@ -85,12 +86,7 @@ class Engine {
   void write_memory_table();
   // Files at level 0: what a writer throttles by. LevelDB itself sleeps 1 ms a write at 8 and stops at 12.
   int level0_files() const;
-  // Table files and their size, by level. LevelDB rounds the size to MiB.
-  struct Level {
-    size_t number = 0;
-    uint64_t files = 0;
-    uint64_t bytes = 0;
-  };
+  using Level = TableLevel;
   // Those that have had files. LevelDB visits all files for this, so the result is kept until they change.
   std::vector<Level> levels() const;
   struct Table {
@@ -102,6 +98,8 @@ class Engine {
   // Reads the MANIFEST.
   Result<std::vector<Table>> tables() const;
   uint64_t memory_bytes(bool with_cache) const;  // of the write buffers, and of the block cache, which may be shared
+  // Drops the blocks that nobody is reading from the block cache.
+  void empty_block_cache() const;
   // Whether LevelDB has to compact a level because of its size.
   bool is_over_size() const;
   // The disk space that writing the memory table and any one compaction may need, if so many bytes of tables are not copied.

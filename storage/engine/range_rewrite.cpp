@@ -70,6 +70,15 @@ StripeRange RangeRewrite::stripes() const { return {only_stripe_.value_or(0), on
 
 uint64_t RangeRewrite::bytes() const { return bytes_of_ranges(engine_, ranges_); }
 
+// Deleting a table is the way out of a full disk, so its own size must not stand in the way.
+bool RangeRewrite::has_room() const {
+  const auto dead_bytes = [this](size_t number) {
+    const Engine& stripe = engine_.stripe(number);
+    return dead_bytes_of_deleted(stripe.levels(), bytes_of_ranges(stripe, ranges_));
+  };
+  return engine_.spare_bytes() > 0 || (deleted_ == Deleted::kAll && engine_.spare_bytes(dead_bytes) > 0);
+}
+
 RangeRewrite::Progress RangeRewrite::step() {
   const Progress progress = advance();
   if (progress == Progress::kDone || progress == Progress::kFailed) phase_ = Phase::kEnded;
@@ -81,7 +90,7 @@ RangeRewrite::Progress RangeRewrite::advance() {
   if (engine_.failure()) return Progress::kFailed;  // LevelDB compacts nothing any more
   // Any older snapshot makes LevelDB keep deleted rows.
   if (phase_ == Phase::kFlush && engine_.open_snapshots().has_any_before(next_snapshot_)) return Progress::kWaiting;
-  lacks_room_ = deleted_ == Deleted::kAll ? !has_room_to_compact(engine_, ranges_) : !has_room_to_compact(engine_, {});
+  lacks_room_ = !has_room();
   if (lacks_room_) return Progress::kWaiting;
   if (phase_ == Phase::kFlush) return flush();
   return phase_ == Phase::kProbe ? probe() : divide_some();

@@ -46,6 +46,7 @@ class RangeRewrite {
     uint64_t bytes_max = 0;  // it is halved while it is larger
   };
   StripeRange stripes() const;
+  bool has_room() const;
   Progress advance();
   Progress flush();
   Progress divide_some();

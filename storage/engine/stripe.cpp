@@ -39,9 +39,7 @@ void Stripe::write_memory_table(os::UncheckedLock writing) {
     to_release_ = held;
   };
   release_at_next_log(&writing);
-  scheduler_.change_urgency(number_, 1);
   engine_->write_memory_table();
-  scheduler_.change_urgency(number_, -1);
   if (writing.owns_lock()) release_at_next_log(nullptr);
 }
 

@@ -10,6 +10,7 @@
 #include "storage/engine/compaction_scheduler.h"
 #include "storage/engine/empty_ranges.h"
 #include "storage/engine/engine.h"
+#include "storage/engine/internals/discarded_blocks.h"
 #include "storage/engine/known_keys.h"
 #include "storage/engine/scan_waste.h"
 #include "storage/engine/wal_group.h"
@@ -27,6 +28,7 @@ class Stripe final : private DatabaseHooks {
   Engine& engine() const { return *engine_; }
   EmptyRanges& empty_ranges() { return empty_ranges_; }
   ScanWaste& scan_waste() { return scan_waste_; }
+  DiscardedBlocks& discarded_blocks() { return discarded_blocks_; }
 
   // Reads the current state.
   Result<std::optional<std::string>> get(std::string_view key) const;
@@ -43,6 +45,10 @@ class Stripe final : private DatabaseHooks {
   void log_removed(const std::string& name) override;
   leveldb::Status before_table() override;
   void table_grew() override { scheduler_.yield(number_); }
+  void table_removed(const std::string& name) override { discarded_blocks_.forget(name); }
+  bool read_for_compaction(const std::string& name, uint64_t offset, std::span<char> contents) override {
+    return discarded_blocks_.read(name, offset, contents);
+  }
   void run_background(const std::function<uint64_t()>& work) override { scheduler_.run(number_, work); }
 
   const size_t number_;
@@ -50,6 +56,7 @@ class Stripe final : private DatabaseHooks {
   WalGroup* const logs_;
   EmptyRanges empty_ranges_;
   ScanWaste scan_waste_;
+  DiscardedBlocks discarded_blocks_;
   os::Mutex mutex_;
   std::string log_ GUARDED_BY(mutex_);                          // the one that is written
   std::string full_log_ GUARDED_BY(mutex_);                     // the one before, until its memory table is in a table file

@@ -33,6 +33,8 @@ EmptyRanges& StripedEngine::empty_ranges(size_t stripe) const { return stripes_[
 
 ScanWaste& StripedEngine::scan_waste(size_t stripe) const { return stripes_[stripe]->scan_waste(); }
 
+DiscardedBlocks& StripedEngine::discarded_blocks(size_t stripe) const { return stripes_[stripe]->discarded_blocks(); }
+
 // Work that mostly waits for the disk runs in all stripes at once, however few processors there are.
 size_t StripedEngine::width_for_waiting() const { return manual_ ? 1 : stripes_.size(); }
 
@@ -68,10 +70,10 @@ void StripedEngine::postpone_optional_compactions() { scheduler_->postpone_optio
 
 void StripedEngine::spread_table_writes_until(std::chrono::steady_clock::time_point end) { scheduler_->spread_writes_until(end); }
 
-uint64_t StripedEngine::spare_bytes(const std::function<uint64_t(const Engine&)>& dead_bytes) const {
+uint64_t StripedEngine::spare_bytes(const std::function<uint64_t(size_t)>& dead_bytes) const {
   std::vector<uint64_t> needs;
   needs.reserve(stripes() + 1);
-  for (const Engine* engine : engines_) needs.push_back(engine->room_for_compaction(dead_bytes ? dead_bytes(*engine) : 0));
+  for (size_t i = 0; i < stripes(); ++i) needs.push_back(engines_[i]->room_for_compaction(dead_bytes ? dead_bytes(i) : 0));
   std::ranges::sort(needs, std::greater());
   needs.resize(writers_);
   needs.push_back(1 << 20);  // LevelDB rounds its sizes to that
@@ -106,7 +108,7 @@ Result<void> StripedEngine::flush_in_turn(StripeRange stripes) {
   release_background();
   Result<void> written;
   for (size_t stripe = stripes.first; stripe <= stripes.last && written; ++stripe)
-    scheduler_->run_in_turn(stripe, [&] { written = write_memory_table(stripe); });
+    scheduler_->run_in_turn([&] { written = write_memory_table(stripe); });
   return written ? sync() : written;
 }
 
@@ -178,6 +180,8 @@ Result<std::optional<std::string>> StripedEngine::get(std::string_view key, cons
 }
 
 void StripedEngine::change_compaction_demand(int change) { scheduler_->change_demand(change); }
+
+void StripedEngine::change_compaction_hold(int change) { scheduler_->change_hold(change); }
 
 void StripedEngine::run_background() {
   for (Engine* engine : engines_) engine->env().run_background();

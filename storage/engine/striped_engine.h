@@ -27,6 +27,7 @@ namespace stator::storage {
 
 struct CompactionNeed;
 class CompactionScheduler;
+class DiscardedBlocks;
 class EmptyRanges;
 class ForkJoin;
 class ScanWaste;
@@ -60,6 +61,9 @@ class StripedEngine {
   // What scans have learned about its dead entries (stripe_cursor.h).
   EmptyRanges& empty_ranges(size_t stripe) const;
   ScanWaste& scan_waste(size_t stripe) const;
+  DiscardedBlocks& discarded_blocks(size_t stripe) const;
+  // The stripes share one block cache.
+  void empty_block_cache() const { engines_.front()->empty_block_cache(); }
   TableCache& table_cache() const { return *table_cache_; }
   // What the check of the write-ahead logs found, in all stripes.
   const WalReport& report() const { return report_; }
@@ -73,8 +77,8 @@ class StripedEngine {
   // and counts as one of the stripes that compact, so that spare_bytes() holds.
   Result<void> flush_in_turn(StripeRange stripes);
   // The free disk space less what the stripes that compact at the same time may need; 0 if they might run out, which would fail
-  // the engine. `dead_bytes` says how much of a stripe's tables would not be copied.
-  uint64_t spare_bytes(const std::function<uint64_t(const Engine&)>& dead_bytes = nullptr) const;
+  // the engine. `dead_bytes` says how much of a stripe's tables every compaction would drop.
+  uint64_t spare_bytes(const std::function<uint64_t(size_t stripe)>& dead_bytes = nullptr) const;
   // For some seconds, only levels over their size and rewrites lead to compactions.
   void postpone_optional_compactions();
   // See CompactionScheduler::spread_writes_until().
@@ -100,6 +104,8 @@ class StripedEngine {
 
   // While more calls had +1 than -1, compactions that reads ask for are not held to their rate (compaction_scheduler.h).
   void change_compaction_demand(int change);
+  // See CompactionScheduler::change_hold().
+  void change_compaction_hold(int change);
   // DatabaseEnv's, for all stripes.
   void run_background();
   void release_background();

@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -317,8 +318,8 @@ class DatabaseEnv::TableFile : public leveldb::RandomAccessFile {
     t_opening_table = {this, 0};
   }
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
-    if (const auto table_bytes = is_background_thread ? env_.discarded_bytes(name_) : std::nullopt) {
-      *result = empty_part_of_table(*table_bytes, offset, {scratch, size});
+    if (is_background_thread && env_.hooks_ != nullptr && env_.hooks_->read_for_compaction(name_, offset, {scratch, size})) {
+      *result = {scratch, size};
       return leveldb::Status::OK();
     }
     const leveldb::Status status = ReadScope::read(*file_, offset, size, result, scratch);
@@ -369,24 +370,6 @@ bool DatabaseEnv::is_being_written(const std::string& name) const {
   return writing_.contains(name);
 }
 
-void DatabaseEnv::discard_table(const std::string& name, uint64_t bytes) {
-  std::unique_lock lock(latch_mutex_);
-  discarded_.emplace(name, bytes);
-  has_discarded_ = true;
-  lock.unlock();
-  if (files_.FileExists(name)) return;
-  lock.lock();
-  discarded_.erase(name);  // A compaction has removed it since it was listed.
-  has_discarded_ = !discarded_.empty();
-}
-
-std::optional<uint64_t> DatabaseEnv::discarded_bytes(const std::string& name) const {
-  if (!has_discarded_) return std::nullopt;  // Compactions ask for each block.
-  const std::lock_guard lock(latch_mutex_);
-  const auto found = discarded_.find(name);
-  return found == discarded_.end() ? std::nullopt : std::optional(found->second);
-}
-
 void DatabaseEnv::latch(const leveldb::Status& status) {
   if (status.ok()) return;
   std::lock_guard lock(latch_mutex_);
@@ -428,6 +411,10 @@ leveldb::Status DatabaseEnv::NewWritableFile(const std::string& name, leveldb::W
   leveldb::Status status = hooks_ != nullptr && is_table(name) ? hooks_->before_table() : leveldb::Status::OK();
   if (status.ok()) status = files_.NewWritableFile(name, &inner);
   if (status.ok()) status = wrap(name, inner, zeros_ahead_, file);
+  if (status.ok() && is_log(name)) {
+    const std::lock_guard lock(mutex_);
+    logs_.push_back(name);
+  }
   if (status.ok() && hooks_ != nullptr && is_log(name))
     *file = hooks_->log_created(name, std::unique_ptr<leveldb::WritableFile>(*file)).release();
   if (status.ok() && is_manifest(std::string_view(name).substr(name.rfind('/') + 1)))
@@ -452,12 +439,14 @@ leveldb::Status DatabaseEnv::RemoveFile(const std::string& name) {
   ++counters_.table_changes;  // A long compaction also writes memory tables, and removes the log of each.
   // After a failed sync nobody knows which files the next start needs. LevelDB takes a failed rename for one that did not
   // happen, and would remove the MANIFEST that CURRENT names.
-  if (const leveldb::Status failed = latched(); !failed.ok()) return failed;
-  if (hooks_ != nullptr && is_log(name)) hooks_->log_removed(name);
-  const leveldb::Status status = files_.RemoveFile(name);
-  const std::lock_guard lock(latch_mutex_);
-  discarded_.erase(name);
-  has_discarded_ = !discarded_.empty();
+  leveldb::Status status = latched();
+  if (status.ok()) {
+    if (hooks_ != nullptr && is_log(name)) hooks_->log_removed(name);
+    status = files_.RemoveFile(name);
+  }
+  if (hooks_ != nullptr && is_table(name)) hooks_->table_removed(name);
+  const std::lock_guard lock(mutex_);
+  if (std::erase(logs_, name) != 0) changed_.notify_all();
   return status;
 }
 
@@ -480,6 +469,14 @@ void DatabaseEnv::run_background() {
   changed_.notify_all();
   changed_.wait(lock, [this] { return work_.empty() && !running_; });
   hold_ = manual_;
+}
+
+// LevelDB has work for as long as a full memory table waits, unless it has failed.
+void DatabaseEnv::await_removal_of_previous_log() {
+  std::unique_lock lock(mutex_);
+  if (logs_.size() < 2) return;
+  const std::string previous = logs_[logs_.size() - 2];
+  changed_.wait(lock, [&] { return std::ranges::find(logs_, previous) == logs_.end() || (work_.empty() && !running_); });
 }
 
 bool DatabaseEnv::has_background_work() const {

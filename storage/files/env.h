@@ -22,11 +22,11 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <thread>
 
@@ -93,6 +93,9 @@ class DatabaseHooks {
   virtual leveldb::Status before_table() = 0;
   // Another piece of a table was written. LevelDB does not hold its mutex.
   virtual void table_grew() = 0;
+  virtual void table_removed(const std::string& name) = 0;
+  // Returns true if a compaction is to get `contents`, which this fills, in the place of what the table has at `offset`.
+  virtual bool read_for_compaction(const std::string& name, uint64_t offset, std::span<char> contents) = 0;
   // Calls `work`, which returns how many bytes of tables it wrote.
   virtual void run_background(const std::function<uint64_t()>& work) = 0;
 
@@ -128,14 +131,11 @@ class DatabaseEnv : public leveldb::EnvWrapper {
   const EnvCounters& counters() const { return counters_; }
   // The file is open for writing: its end may be on its way.
   bool is_being_written(const std::string& name) const;
-  // From now on, compactions take this table for an empty one, and so delete it without reading it. Other reads may or may not find
-  // its rows until then. Nothing is stored, so a restart undoes it. `bytes` is the size that the MANIFEST names.
-  void discard_table(const std::string& name, uint64_t bytes);
-  // Returns that size until the file is removed.
-  std::optional<uint64_t> discarded_bytes(const std::string& name) const;
 
   // Waits until all queued work, and what it queues itself, has run. In kThread: until the thread is idle.
   void run_background();
+  // Waits until the write-ahead log before the newest one is gone, or the database has failed.
+  void await_removal_of_previous_log();
   // Whether work is queued or running.
   bool has_background_work() const;
   // Leaves kManual for good. Before the database is closed, since closing waits for its compaction.
@@ -174,12 +174,11 @@ class DatabaseEnv : public leveldb::EnvWrapper {
   mutable std::mutex latch_mutex_;
   leveldb::Status latched_;             // by latch_mutex_
   std::multiset<std::string> writing_;  // by latch_mutex_: names
-  std::map<std::string, uint64_t> discarded_;  // by latch_mutex_
-  std::atomic<bool> has_discarded_{false};     // !discarded_.empty(), for reads that take no lock
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Work> work_;  // by mutex_. At most one at a time: LevelDB schedules one compaction a database
+  std::deque<std::string> logs_;  // by mutex_: the write-ahead logs that were created and not removed, the oldest first
   bool hold_ = false;      // by mutex_. kManual and not within run_background()
   bool manual_ = false;    // by mutex_
   bool running_ = false;   // by mutex_

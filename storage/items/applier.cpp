@@ -402,7 +402,8 @@ void Applier::run_deletions() {
   std::unique_lock lock(mutex_);
   while (true) {
     rows_dropped_.wait(lock, [this] { return stopping_ || (!failed_ && items_.has_dropped_rows()); });
-    if (rows_dropped_.wait_for(lock, limits_.delete_pause, [this] { return stopping_; })) return;
+    const auto pause = items_.deletion_lacks_room() ? limits_.room_pause : limits_.delete_pause;
+    if (rows_dropped_.wait_for(lock, pause, [this] { return stopping_; })) return;
     lock.unlock();
     delete_some();
     lock.lock();

@@ -120,7 +120,7 @@ void Compactor::tick(Clock::time_point now) {
 
 void Compactor::plan_dropped() {
   StripedEngine& engine = items_.engine();
-  plan_awaits_room_ = engine.spare_bytes([](const Engine&) { return UINT64_MAX; }) == 0;  // for the memory tables alone
+  plan_awaits_room_ = engine.spare_bytes([](size_t) { return UINT64_MAX; }) == 0;  // for the memory tables alone
   if (plan_awaits_room_) return;
   const auto known = std::exchange(planned_empty_, items_.empty_spaces());
   if (planned_empty_ == known) return;

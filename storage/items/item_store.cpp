@@ -258,10 +258,9 @@ void ItemStore::count(SpaceId space, int change) {
 }
 
 void ItemStore::drop_strays(SpaceId space) {
-  // Behind the first one, which may be under way.
-  const auto same = [&](const Dropped& dropped) { return !dropped.whole && dropped.space == space; };
-  if (dropped_.size() > 1 && std::any_of(dropped_.begin() + 1, dropped_.end(), same)) return;
-  dropped_.push_back({space, false});
+  const DroppedSpace strays{space, false};
+  // The first one may be about to end, so a second one has to follow it.
+  if (std::ranges::count(dropped_, strays) < 2) dropped_.push_back(strays);
 }
 
 void ItemStore::install(const Changes& changes) {

@@ -22,6 +22,7 @@
 
 #include "storage/items/applied_rows.h"
 #include "storage/items/apply_batch.h"
+#include "storage/items/deletion.h"
 #include "storage/engine/key_layout.h"
 #include "storage/engine/striped_engine.h"
 #include "storage/items/partition_state.h"
@@ -30,6 +31,7 @@
 namespace stator::storage {
 
 class TableDiscard;
+struct TablePart;
 
 // A partition's rows up to here survive a power loss.
 struct SyncedIndex {
@@ -121,10 +123,12 @@ class ItemStore {
   // the caller (one thread of the applier), since a burst of deletions slows every reader. Where a read fails the space is passed
   // over until the next start; an error says that the engine has failed.
   // One call takes several such steps if the spaces are small, or if very many of them wait. It holds no lock while it reads, and
-  // after a restart it goes on where it was. Table files that have only such rows are discarded first, without being read. That
-  // waits for the snapshots that may read them.
+  // after a restart it goes on where it was. Blocks of table files that have only such rows are discarded first, without being
+  // read. A space whose rows an older snapshot may read waits for that, and lets the others pass.
   Result<bool> delete_dropped_rows(size_t rows_max);
   bool has_dropped_rows() const;
+  // Whether the last call of delete_dropped_rows() did nothing for lack of room on the disk. For the same thread.
+  bool deletion_lacks_room() const { return lacks_room_; }
   // Spaces that were used and hold no rows any more, as ranges [first, second) of their numbers.
   std::vector<std::pair<SpaceId, SpaceId>> empty_spaces() const;
 
@@ -180,23 +184,21 @@ class ItemStore {
   void count(SpaceId space, int change);
   void drop_strays(SpaceId space);  // requires mutex_
   // item_store_deletion.cpp
-  struct Dropped;
-  // How far the deletion in one space has come.
-  struct DeletionPosition {
-    uint32_t scope = 0;  // a checksum of which rows are deleted. The position means nothing for other rows
-    uint8_t stripe = 0;  // only if the whole space is dropped
-    std::string key;     // the next one. Empty: at the beginning, or at the end
-  };
   struct DeletionStep;
   void load_deletion_position(SpaceId space, std::string_view saved);
-  Result<bool> delete_some(const Dropped& dropped, size_t rows_max);
-  bool discard_some_tables(const Dropped& dropped, const DeletionStep& step);
-  bool confirm_unused(const Dropped& dropped, std::span<const Engine::Table> tables) const;
-  Result<void> find_in_space(const Dropped& dropped, size_t rows_max, DeletionStep& step) const;
+  std::vector<DroppedSpace> next_deletions() const;
+  Result<bool> delete_some(const DroppedSpace& dropped, size_t rows_max);
+  void end_deletion(const DroppedSpace& dropped, bool has_failed);
+  Result<void> find_in_space(const DroppedSpace& dropped, size_t rows_max, DeletionStep& step) const;
   Result<void> find_strays(SpaceId space, size_t rows_max, DeletionStep& step) const;
-  Result<void> write_deletions(const Dropped& dropped, DeletionStep& step);
+  Result<void> write_deletions(const DroppedSpace& dropped, DeletionStep& step);
   Result<std::vector<PartitionState>> holders_of(SpaceId space) const;
-  Result<std::vector<model::KeyRange>> unused_ranges(SpaceId space) const;
+  Result<std::vector<model::KeyRange>> unused_ranges(const DroppedSpace& dropped) const;
+  // item_store_discard.cpp
+  void plan_deletion(const DroppedSpace& dropped);
+  void begin_discard(std::span<const DroppedSpace> queue);
+  void step_discard();
+  bool confirm_unused(const DroppedSpace& dropped, std::span<const TablePart> parts) const;
   // item_store_garbage.cpp. All require mutex_, and the first two write_mutex_ as well.
   void count_garbage(const Changes& changes, const ApplyBatch& batch, std::vector<AppliedRows::Row>& rows);
   AppliedRows::Row set_garbage(SpaceId space, uint64_t bytes);  // returns the row to be written
@@ -215,22 +217,15 @@ class ItemStore {
   mutable std::mutex mutex_;
   std::unordered_map<PartitionId, Held> held_;        // by mutex_
   std::unordered_map<SpaceId, uint32_t> references_;  // by mutex_: users of a space; 0: just allocated
-  struct Dropped {
-    SpaceId space;
-    bool whole = true;        // else the space is in use, and what belongs to nobody there goes
-    bool items_only = false;  // with `whole`: the space is a deleted table's, and keeps all but its items and index entries
-  };
   std::unordered_map<SpaceId, uint64_t> garbage_;  // by mutex_: bytes
   // By mutex_: the spaces that may be of a deleted table, and whether the last check found their items unused.
   std::unordered_map<SpaceId, bool> schemas_to_check_;
-  std::deque<Dropped> dropped_;  // by mutex_: to be deleted, in this order
+  std::deque<DroppedSpace> dropped_;  // by mutex_: to be deleted, the oldest first
   // These belong to the thread that calls delete_dropped_rows().
-  std::unordered_map<SpaceId, DeletionPosition> deletion_positions_;
-  uint64_t deleted_bytes_ = 0;  // of dropped_.front(), since the start of the process
-  // The discarding of the table files of dropped_.front(). It begins again if more partitions leave the space meanwhile.
+  std::unordered_map<SpaceId, Deletion> deletions_;
   std::unique_ptr<TableDiscard> discard_;
-  uint32_t discard_scope_ = 0;
-  bool has_discarded_ = false;  // a restart that loses this leaves at worst some unused expiry rows
+  std::vector<SpaceId> discarding_;  // the spaces of discard_
+  bool lacks_room_ = false;
   bool unsynced_ = false;    // by write_mutex_: something was written since the last sync
   uint64_t next_space_ = 1;  // by write_mutex_
 };

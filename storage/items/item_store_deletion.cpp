@@ -1,15 +1,13 @@
-// Deletes the rows that nobody uses any more (item_store.h): first whole table files of them, and then the rest, a few at a time.
+// Deletes the rows that nobody uses any more (item_store.h): after the discard (item_store_discard.cpp), a few at a time.
 //
 // LevelDB's iterators pass over deleted rows one by one, which takes minutes in a large table. So the rows are looked for without
 // a lock, the position is saved with each batch, and rows at both ends of a large space stop the iterators of its neighbours.
 #include <algorithm>
-#include <array>
 #include <ranges>
 
 #include "model/assert.h"
 #include "model/key.h"
 #include "model/row_range.h"
-#include "storage/engine/table_discard.h"
 #include "storage/items/item_store.h"
 #include "storage/files/crc32c.h"
 #include "storage/files/slice.h"
@@ -30,6 +28,11 @@ bool is_of_items(const model::RowKindTraits& traits) {
   return traits.owner == model::RowOwner::kItem || traits.owner == model::RowOwner::kExpiry;
 }
 
+// The rows of a higher rank include nearly all those of a lower one.
+int deletion_rank(const DroppedSpace& dropped) { return !dropped.whole ? 0 : dropped.items_only ? 1 : 2; }
+
+}  // namespace
+
 // Other tables may still ask about the transactions that a deleted table took part in.
 bool goes_with_deleted_items(std::string_view key) {
   if (key.size() < kRowKeyPrefix) return false;
@@ -37,11 +40,8 @@ bool goes_with_deleted_items(std::string_view key) {
   return traits != nullptr && is_of_items(*traits) && traits->kind != RowKind::kLock && traits->kind != RowKind::kTransaction;
 }
 
-// No kind of row has these numbers, so nothing reads a fence.
-std::array<std::string, 2> fences_of(SpaceId space) { return {space_prefix(space) + '\0', space_prefix(space) + '\xff'}; }
-
-uint32_t deletion_scope(bool whole, bool items_only, const std::vector<model::KeyRange>& unused) {
-  std::string text{whole, items_only};
+uint32_t deletion_scope(const DroppedSpace& dropped, const std::vector<model::KeyRange>& unused) {
+  std::string text{dropped.whole, dropped.items_only};
   for (const model::KeyRange& range : unused) {
     for (const std::string& key : {range.from, range.to}) {
       append_u64_be(text, key.size());
@@ -51,26 +51,17 @@ uint32_t deletion_scope(bool whole, bool items_only, const std::vector<model::Ke
   return crc32c(text);
 }
 
-// Whether the table may have a row of an item in `items`. REQUIRES: all its rows are of one space.
-bool may_have_items(const Engine::Table& table, const model::KeyRange& items) {
-  const std::string_view first = table.first, last = table.last;
-  if (first.size() < kRowKeyPrefix || !last.starts_with(first.substr(0, kRowKeyPrefix))) return true;
-  if (!model::begins_with_item(static_cast<RowKind>(first[kRowKeyPrefix - 1]))) return true;
-  return last.substr(kRowKeyPrefix) >= items.from && (items.to.empty() || first.substr(kRowKeyPrefix) < items.to);
-}
-
-}  // namespace
-
 struct ItemStore::DeletionStep {
   StripedBatch batch;
   std::vector<model::KeyRange> unused = {};  // of a space that is still in use
   DeletionPosition position = {};            // first before the batch, then after it
   uint64_t bytes = 0;                        // of the rows in the batch
+  bool has_discarded = false;
 };
 
 void ItemStore::load_deletion_position(SpaceId space, std::string_view saved) {
   if (saved.size() <= kSavedPositionHeader) return;
-  deletion_positions_[space] = {static_cast<uint32_t>(read_u64_be(saved.data() + 8)), static_cast<uint8_t>(saved[16]),
+  deletions_[space].position = {static_cast<uint32_t>(read_u64_be(saved.data() + 8)), static_cast<uint8_t>(saved[16]),
                                 std::string(saved.substr(kSavedPositionHeader))};
 }
 
@@ -79,32 +70,47 @@ bool ItemStore::has_dropped_rows() const {
   return !dropped_.empty();
 }
 
+// One for each space, the oldest first.
+std::vector<DroppedSpace> ItemStore::next_deletions() const {
+  std::vector<DroppedSpace> queue;
+  std::unordered_map<SpaceId, size_t> places;
+  const std::lock_guard lock(mutex_);
+  for (const DroppedSpace& dropped : dropped_) {
+    const auto [place, is_new] = places.try_emplace(dropped.space, queue.size());
+    if (is_new) queue.push_back(dropped);
+    if (deletion_rank(dropped) > deletion_rank(queue[place->second])) queue[place->second] = dropped;
+  }
+  return queue;
+}
+
 Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
-  for (int step = 0; step < kDeletionStepsMax; ++step) {
-    Dropped dropped;
-    bool is_behind = false;
-    {
-      std::lock_guard lock(mutex_);
-      if (dropped_.empty()) return false;
-      dropped = dropped_.front();
-      is_behind = dropped_.size() > kDroppedSpacesBehind;
-    }
-    auto more = delete_some(dropped, rows_max);
-    if (more && *more && is_behind && !(discard_ && discard_->is_running())) continue;
+  lacks_room_ = false;
+  const std::vector<DroppedSpace> queue = next_deletions();
+  if (!discard_) begin_discard(queue);
+  if (discard_) step_discard();
+  if (discard_) return true;
+  auto next = queue.begin();
+  for (int step = 0; step < kDeletionStepsMax && !lacks_room_; ++step) {
+    next = std::find_if(next, queue.end(), [this](const DroppedSpace& one) { return deletions_[one.space].to_discard.empty(); });
+    if (next == queue.end()) break;
+    const auto more = delete_some(*next, rows_max);
+    if (more && *more && queue.size() > kDroppedSpacesBehind && deletions_[next->space].planned_scope) continue;
     if (more && *more) return true;
     if (auto failed = engine_->failure()) return Failure(std::move(*failed));
     if (!more) first().tell_rows_kept(more.error());
-    deleted_bytes_ = 0;
-    discard_.reset();
-    has_discarded_ = false;
-    std::lock_guard lock(mutex_);
-    dropped_.pop_front();
-    if (dropped.whole && !dropped.items_only) {
-      garbage_.erase(dropped.space);
-      if (!more) references_[dropped.space] = 0;  // it is not empty: as if somebody had allocated it
-    }
+    end_deletion(*next++, !more);
   }
   return has_dropped_rows();
+}
+
+void ItemStore::end_deletion(const DroppedSpace& dropped, bool has_failed) {
+  deletions_.erase(dropped.space);
+  const std::lock_guard lock(mutex_);
+  dropped_.erase(std::ranges::find(dropped_, dropped));
+  if (!dropped.whole || dropped.items_only) return;
+  std::erase_if(dropped_, [&](const DroppedSpace& other) { return other.space == dropped.space; });
+  garbage_.erase(dropped.space);
+  if (has_failed) references_[dropped.space] = 0;  // it is not empty: as if somebody had allocated it
 }
 
 std::vector<std::pair<SpaceId, SpaceId>> ItemStore::empty_spaces() const {
@@ -113,7 +119,7 @@ std::vector<std::pair<SpaceId, SpaceId>> ItemStore::empty_spaces() const {
   {
     std::lock_guard lock(mutex_);
     for (const auto& [space, count] : references_) used.push_back(space);
-    for (const Dropped& dropped : dropped_) used.push_back(dropped.space);
+    for (const DroppedSpace& dropped : dropped_) used.push_back(dropped.space);
   }
   std::sort(used.begin(), used.end());
   std::vector<std::pair<SpaceId, SpaceId>> empty;
@@ -124,97 +130,48 @@ std::vector<std::pair<SpaceId, SpaceId>> ItemStore::empty_spaces() const {
   return empty;
 }
 
-Result<bool> ItemStore::delete_some(const Dropped& dropped, size_t rows_max) {
-  DeletionStep step{StripedBatch(engine_->stripes())};
-  const auto unused_now = [&] { return dropped.whole ? std::vector<model::KeyRange>() : unused_ranges(dropped.space); };
+Result<bool> ItemStore::delete_some(const DroppedSpace& dropped, size_t rows_max) {
+  Deletion& deletion = deletions_[dropped.space];
+  DeletionStep step{.batch = StripedBatch(engine_->stripes()), .has_discarded = deletion.has_discarded};
   {
     const std::lock_guard writing(write_mutex_);
-    auto unused = unused_now();
+    auto unused = unused_ranges(dropped);
     if (!unused) return Failure(std::move(unused.error()));
     step.unused = std::move(*unused);
   }
   // Rows that were applied before the space was dropped, and would come back behind the deletion.
   if (auto written = write_back(); !written) return Failure(std::move(written.error()));
-  step.position.scope = deletion_scope(dropped.whole, dropped.items_only, step.unused);
-  const auto saved = deletion_positions_.find(dropped.space);
-  const bool resumes = saved != deletion_positions_.end() && saved->second.scope == step.position.scope;
-  if (resumes) step.position = saved->second;
-  // Discarding a table uncovers the rows that its markers had deleted. Before the position, nothing would delete them again.
-  if (!resumes && discard_some_tables(dropped, step)) return true;
+  step.position.scope = deletion_scope(dropped, step.unused);
+  if (deletion.planned_scope != step.position.scope) {  // More rows are unused now, and their discard comes first.
+    deletion.planned_scope.reset();
+    return true;
+  }
+  const bool resumes = deletion.position.scope == step.position.scope && !deletion.position.key.empty();
+  if (resumes) step.position = deletion.position;
   auto found = dropped.whole ? find_in_space(dropped, rows_max, step) : find_strays(dropped.space, rows_max, step);
   if (!found) return Failure(std::move(found.error()));
   const bool more = !step.position.key.empty();
   if (step.bytes == 0 && !more && !resumes && (!dropped.whole || dropped.items_only)) return false;
+  // The markers take room, and may force a flush and a compaction.
+  lacks_room_ = step.bytes != 0 && engine_->spare_bytes() == 0;
+  if (lacks_room_) return true;
 
   const std::lock_guard writing(write_mutex_);
-  auto unused = unused_now();
+  auto unused = unused_ranges(dropped);
   if (!unused) return Failure(std::move(unused.error()));
   if (*unused != step.unused) return true;  // The partitions of the space have changed meanwhile.
   if (auto written = write_deletions(dropped, step); !written) return Failure(std::move(written.error()));
-  deletion_positions_.erase(dropped.space);
-  if (more) deletion_positions_.emplace(dropped.space, std::move(step.position));
+  deletion.position = std::move(step.position);
   return more;
 }
 
-// Returns whether there is more of that to do. What it leaves, for example for lack of room, is deleted row by row.
-bool ItemStore::discard_some_tables(const Dropped& dropped, const DeletionStep& step) {
-  if (!discard_ || (!discard_->is_running() && discard_scope_ != step.position.scope)) {
-    discard_scope_ = step.position.scope;
-    std::vector<StoredRange> ranges;
-    if (dropped.items_only) {
-      ranges = bulk_ranges(dropped.space, {});
-    } else if (dropped.whole) {
-      auto [begin, end] = fences_of(dropped.space);
-      ranges.push_back({begin + '\0', std::move(end)});
-    }
-    for (const model::KeyRange& items : step.unused)
-      std::ranges::move(bulk_ranges(dropped.space, items), std::back_inserter(ranges));
-    const auto confirm = [this, dropped](std::span<const Engine::Table> tables) { return confirm_unused(dropped, tables); };
-    discard_ = std::make_unique<TableDiscard>(*engine_, std::move(ranges), confirm);
-  }
-  if (discard_->is_running()) discard_->step();
-  has_discarded_ = has_discarded_ || discard_->has_discarded();
-  return discard_->is_running() || discard_scope_ != step.position.scope;
-}
-
-// A wrong range would destroy live rows, so each table is compared with the partitions again, without the ranges that chose it.
-bool ItemStore::confirm_unused(const Dropped& dropped, std::span<const Engine::Table> tables) const {
-  std::unique_lock writing(write_mutex_);
-  const auto holders = holders_of(dropped.space);
-  writing.unlock();
-  if (!holders) return false;
-  if (dropped.items_only) {
-    const Snapshot now = snapshot();
-    const auto has_given_up = [&](const PartitionState& holder) {
-      const auto given_up = has_given_up_items(holder, now);
-      return given_up && *given_up;
-    };
-    if (!std::ranges::all_of(*holders, has_given_up)) return false;
-  } else if (dropped.whole) {
-    const std::lock_guard lock(mutex_);
-    STATOR_ASSERT(!references_.contains(dropped.space), "nobody uses a space whose tables are all discarded");
-  }
-  const std::string prefix = space_prefix(dropped.space);
-  for (const Engine::Table& table : tables) {
-    const bool is_in_space = dropped.space != SpaceId(0) && table.first.starts_with(prefix) && table.last.starts_with(prefix);
-    STATOR_ASSERT(is_in_space, "a discarded table has only rows of the dropped space");
-    if (dropped.items_only) {
-      const bool has_one_kind = table.last.starts_with(table.first.substr(0, kRowKeyPrefix));
-      STATOR_ASSERT(has_one_kind && goes_with_deleted_items(table.first), "a deleted table keeps the rows that its streams need");
-      continue;
-    }
-    for (const PartitionState& holder : *holders)
-      STATOR_ASSERT(!may_have_items(table, holder.applied.range), "a discarded table has no row of a partition");
-  }
-  return true;
-}
-
 // Requires write_mutex_.
-Result<void> ItemStore::write_deletions(const Dropped& dropped, DeletionStep& step) {
+Result<void> ItemStore::write_deletions(const DroppedSpace& dropped, DeletionStep& step) {
   const SpaceId space = dropped.space;
-  const bool had_fences = deleted_bytes_ >= kFencedBytesMin;
-  deleted_bytes_ += step.bytes;
-  if (!had_fences && deleted_bytes_ >= kFencedBytesMin) {
+  uint64_t& deleted_bytes = deletions_[space].deleted_bytes;
+  const bool had_fences = deleted_bytes >= kFencedBytesMin;
+  deleted_bytes += step.bytes;
+  if (!had_fences && deleted_bytes >= kFencedBytesMin) {
     for (size_t stripe = 0; stripe < engine_->stripes(); ++stripe) {
       for (const std::string& fence : fences_of(space)) step.batch.part(stripe).Put(fence, {});
     }
@@ -241,7 +198,7 @@ Result<void> ItemStore::write_deletions(const Dropped& dropped, DeletionStep& st
   return engine_->write(step.batch);
 }
 
-Result<void> ItemStore::find_in_space(const Dropped& dropped, size_t rows_max, DeletionStep& step) const {
+Result<void> ItemStore::find_in_space(const DroppedSpace& dropped, size_t rows_max, DeletionStep& step) const {
   const auto [begin, end] = fences_of(dropped.space);
   DeletionPosition& position = step.position;
   for (size_t looked_at = 0; position.stripe < engine_->stripes(); ++position.stripe, position.key.clear()) {
@@ -279,9 +236,11 @@ Result<std::vector<PartitionState>> ItemStore::holders_of(SpaceId space) const {
   return states;
 }
 
-// Which items of the space belong to none of those that have it, in order. Nothing where nobody has it any more.
-Result<std::vector<model::KeyRange>> ItemStore::unused_ranges(SpaceId space) const {
-  auto holders = holders_of(space);
+// Which items of the space belong to none of those that have it, in order. Nothing where it is dropped as a whole, or nobody has it
+// any more. Requires write_mutex_.
+Result<std::vector<model::KeyRange>> ItemStore::unused_ranges(const DroppedSpace& dropped) const {
+  if (dropped.whole) return std::vector<model::KeyRange>();
+  auto holders = holders_of(dropped.space);
   if (!holders) return Failure(std::move(holders.error()));
   std::vector<model::KeyRange> used;
   for (PartitionState& state : *holders) used.push_back(std::move(state.applied.range));
@@ -304,7 +263,7 @@ Result<void> ItemStore::find_strays(SpaceId space, size_t rows_max, DeletionStep
   if (unused.empty()) return {};
   // Of a kind that is not in the order of items all rows are looked at, where there are items to be deleted. Found out only at the
   // beginning: to look again is to pass over all that was deleted.
-  std::vector<model::KeyRange> scattered(resume.empty() && !has_discarded_ ? 0 : 1);
+  std::vector<model::KeyRange> scattered(resume.empty() && !step.has_discarded ? 0 : 1);
   for (size_t i = 0; i < unused.size() && scattered.empty(); ++i) {
     const RecordIterator items(*this, space, unused[i]);
     if (auto status = items.status(); !status) return status;

@@ -86,7 +86,7 @@ std::vector<ItemStore::Garbage> ItemStore::garbage(uint64_t bytes_min) const {
       if (bytes >= bytes_min && references_.contains(space)) spaces[space] = {space, bytes};
     }
     if (spaces.empty()) return {};
-    for (const Dropped& dropped : dropped_) spaces.erase(dropped.space);
+    for (const DroppedSpace& dropped : dropped_) spaces.erase(dropped.space);
     for (const auto& [partition, held] : held_) {
       if (const auto found = spaces.find(held.space); found != spaces.end()) found->second.live_bytes += held.live_bytes;
     }

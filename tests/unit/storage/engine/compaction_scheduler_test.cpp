@@ -64,43 +64,45 @@ TEST_F(CompactionSchedulerTest, OneMoreCompactionRunsWhileWritersAreSlowedDownAn
   third.get();
 }
 
-// The flushes after a DeleteTable once left all stripes compacting at the same time, which filled the disk.
-TEST_F(CompactionSchedulerTest, AFlushInTurnWaitsForACompactionAndForTheOneThatItStarts) {
+// The room on the disk is enough for either of them, but not for both.
+TEST_F(CompactionSchedulerTest, AFlushInTurnAndACompactionWaitForEachOther) {
   std::promise<void> begun, may_end;
   const std::future<void> has_begun = begun.get_future();
-  std::future<void> flush, compaction;
-  const auto compact = [&] {
+  std::future<void> flush;
+  const auto write_table = [&] {
     begun.set_value();
     may_end.get_future().wait();
-    return uint64_t{0};
-  };
-  const auto start_compaction = [&] {
-    scheduler_.change_urgency(1, 1);
-    compaction = std::async(std::launch::async, [&] { scheduler_.run(1, compact); });
-    has_begun.wait();
-    scheduler_.change_urgency(1, -1);
   };
   scheduler_.run(0, [&] {
-    flush = std::async(std::launch::async, [&] { scheduler_.run_in_turn(1, start_compaction); });
+    flush = std::async(std::launch::async, [&] { scheduler_.run_in_turn(write_table); });
     EXPECT_TRUE(is_waiting(has_begun));
     return uint64_t{0};
   });
   has_begun.wait();
   std::future<void> next = submit(0);
-  EXPECT_TRUE(is_waiting(flush));
   EXPECT_TRUE(is_waiting(next));
   may_end.set_value();
   flush.get();
-  compaction.get();
   next.get();
+}
+
+TEST_F(CompactionSchedulerTest, AHoldDelaysEveryCompactionThatNoWriterWaitsFor) {
+  scheduler_.change_hold(1);
+  std::future<void> held = submit(0);
+  EXPECT_TRUE(is_waiting(held));
+  scheduler_.change_hold(-1);
+  held.get();
+  level0_files_ = kLevel0FilesStopping;
+  scheduler_.change_hold(1);
+  submit(0).get();
 }
 
 // Otherwise the flush, the writer and the compaction would wait for each other for ever.
 TEST_F(CompactionSchedulerTest, ACompactionThatStopsWritersDoesNotWaitForAFlush) {
   level0_files_ = kLevel0FilesStopping;
   std::future<void> compaction, next_flush;
-  scheduler_.run_in_turn(0, [&] {
-    next_flush = std::async(std::launch::async, [&] { scheduler_.run_in_turn(kOptional, [] {}); });
+  scheduler_.run_in_turn([&] {
+    next_flush = std::async(std::launch::async, [&] { scheduler_.run_in_turn([] {}); });
     EXPECT_TRUE(is_waiting(next_flush));
     compaction = submit(1);
     EXPECT_EQ(compaction.wait_for(std::chrono::seconds(30)), std::future_status::ready);
@@ -148,7 +150,7 @@ TEST_F(CompactionSchedulerTest, AFlushPausesWhileWritesAreSpreadUnlessItWasAsked
   scheduler_.change_urgency(0, 1);
   scheduler_.spread_writes_until(std::chrono::steady_clock::time_point::max());
   EXPECT_TRUE(scheduler_.yield(0));
-  scheduler_.run_in_turn(0, [&] { EXPECT_FALSE(scheduler_.yield(0)); });
+  scheduler_.run_in_turn([&] { EXPECT_FALSE(scheduler_.yield(0)); });
   scheduler_.spread_writes_until(std::chrono::steady_clock::now());
   EXPECT_FALSE(scheduler_.yield(0));
 }

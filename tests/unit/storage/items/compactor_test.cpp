@@ -194,8 +194,8 @@ TEST_F(CompactorTest, ARewriteThatLacksRoomDoesNotHoldUpLaterDrops) {
     }
   };
   const uint64_t before = bytes_in_files();
-  files_.room = 3 << 20;
   drop(1);
+  files_.room = 3 << 20;
   Compactor compactor(*items_, {.tick = std::chrono::milliseconds(1)});
   while (files_.asked < 20) std::this_thread::yield();
   drop(2);
