@@ -27,7 +27,7 @@ SECTIONS = {
     "Requests": r"request|errors|throttle|returned|refused|conditional|open_connections",
     "Cluster": r"ready|problems|cluster|node|partition|leader|followers|elections|replication|peer|clock|splits",
     "Connections between nodes": r"link_",
-    "Process": r"process_|build_|certificate_|log_format|audit_",
+    "Process": r"process_|build_|certificate_|log_format|log_lines|audit_",
     "Storage": r"disk_|log_|leveldb_|storage_|scrub",
     "Transactions": r"transaction",
     "Indexes": r"index_",

@@ -13,7 +13,7 @@ const STOP_TIMEOUT_MS = 30_000;
 const LOG_TAIL_BYTES = 16_384;
 const LOG_TAIL_LINES = 20;
 
-/** The log is a file, since a pipe would fill up and block the server while Node.js is busy or stopped in a debugger. */
+/** The log is a file, since a pipe would fill up and lines would be dropped while Node.js is busy or stopped in a debugger. */
 function openUnnamedFile() {
   const name = path.join(tmpdir(), `stator-${randomUUID()}.log`);
   const file = openSync(name, "wx+", 0o600);

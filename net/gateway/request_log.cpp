@@ -1,11 +1,6 @@
 // Records of requests as lines of the log and as JSON.
 #include "net/gateway/request_log.h"
 
-#include <poll.h>
-#include <sys/ioctl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -35,18 +30,6 @@ void sanitize_recorded_name(std::string& name) {
   constexpr size_t kBytesMax = 300;
   if (name.size() > kBytesMax) name = name.substr(0, kBytesMax) + "...";
   std::ranges::replace_if(name, [](unsigned char byte) { return byte <= ' ' || byte > '~' || byte == '"'; }, '?');
-}
-
-// A program may start the server with a pipe for its log, and never read it. Clients must not be able to fill that pipe, because
-// every thread that logs would then block.
-bool log_reader_keeps_up() {
-  constexpr int kUnreadLogBytesMax = 16 * 1024;
-  pollfd log{STDERR_FILENO, POLLOUT, 0};
-  if (::poll(&log, 1, 0) == 0) return false;
-  struct stat status{};
-  if (::fstat(STDERR_FILENO, &status) != 0 || !S_ISFIFO(status.st_mode)) return true;
-  int unread = 0;
-  return ::ioctl(STDERR_FILENO, FIONREAD, &unread) != 0 || unread < kUnreadLogBytesMax;
 }
 
 void log_request_record(const RequestRecord& record, bool slow) {
@@ -92,7 +75,7 @@ void RequestLog::add(RequestRecord record, os::WorkClock::time_point now) {
     kind.entries.push_back({++last_number_, static_cast<int64_t>(os::system_clock_micros() / 1000), record});
     if (!writes_lines_) return;
     ++kind.lines;
-    if (!all_ && (kind.lines > kLinesMax || !log_reader_keeps_up())) {
+    if (!all_ && kind.lines > kLinesMax) {
       ++omitted_lines_;
       return;
     }
@@ -107,7 +90,7 @@ void RequestLog::tick(os::WorkClock::time_point now) {
     if (now < interval_end_) return;
     interval_end_ = now + kLinesInterval;
     for (Kind& kind : kinds_) kind.lines = 0;
-    if (omitted_lines_ != 0 && log_reader_keeps_up()) omitted = std::exchange(omitted_lines_, 0);
+    omitted = std::exchange(omitted_lines_, 0);
   }
   if (omitted != 0) spdlog::info("{} more slow or failed requests were not logged; `stator requests` lists the latest", omitted);
 }

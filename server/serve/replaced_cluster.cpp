@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 
+#include "monitoring/standard_error.h"
 #include "storage/files/durable_file.h"
 
 namespace stator::server {
@@ -26,7 +27,7 @@ void end_as_replaced(storage::FileSystem& disk, const std::string& folder, const
   const auto marked = storage::write_durably(disk, folder + "/REPLACED", folder_file_text(disk, folder + "/INCARNATION"));
   if (!marked) spdlog::error("{}", marked.error().text());
   spdlog::critical("{} told_by={}", kReplacedText, peer);
-  spdlog::default_logger()->flush();
+  monitoring::flush_standard_error();
   std::_Exit(1);
 }
 

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "monitoring/standard_error.h"
+
 namespace stator::server {
 namespace {
 
@@ -33,6 +35,7 @@ void restart_process(int exit_code) {
   std::vector<char*> arguments;
   for (size_t at = 0; at < words.size(); at = words.find('\0', at) + 1) arguments.push_back(words.data() + at);
   arguments.push_back(nullptr);
+  monitoring::flush_standard_error();
   close_all_at_exec();
   ::execv("/proc/self/exe", arguments.data());
   std::_Exit(exit_code);

@@ -21,6 +21,7 @@
 #include "consumers/trigger_gate.h"
 #include "monitoring/log.h"
 #include "monitoring/metrics.h"
+#include "monitoring/standard_error.h"
 #include "net/admin/access_commands.h"
 #include "net/admin/admin_server.h"
 #include "net/admin/requests_route.h"
@@ -73,7 +74,7 @@ constexpr int kStoreFailed = 3;  // exit code
 // As a crash would: what this node acknowledged, others have too, and nothing that it might still write can be trusted.
 [[noreturn]] void end_at_once() {
   spdlog::critical("this node exits so that its peers take over; fix the cause and start it again");
-  spdlog::default_logger()->flush();
+  monitoring::flush_standard_error();
   std::_Exit(kStoreFailed);
 }
 
@@ -134,7 +135,7 @@ class ServerProcess {
     const Step started = start();
     const int signal_number = traffic_ ? wait_for_server_stop([this] { reloads_.request_reload(); }) : 0;
     const char* signal_name = signal_number == SIGINT ? "SIGINT" : signal_number == SIGHUP ? "SIGHUP" : "SIGTERM";
-    watchdog_.begin_stop();  // first, since a stuck thread may have the logger's lock
+    watchdog_.begin_stop();
     if (traffic_) spdlog::info("stopping signal={}", signal_name);
     stop(signal_number == SIGTERM && !start_anew_.wanted() && !lacks_encryption_);
     if (!started && lacked_key_file_ && keeper_ && keeper_->lacks(model::Protection::kAuth)) discard_new_master_key(config_);

@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "monitoring/standard_error.h"
+
 namespace stator::server {
 namespace {
 
@@ -49,6 +51,8 @@ void add_server_metrics(monitoring::Metrics& metrics, const ServeConfig& config,
     if (!folder.empty()) sample_disk_size(folder, reserve_bytes, out);
     sample_certificates(certificates, out);
     sample_audit_log(audit, out);
+    out.counters("stator_log_lines_dropped_total", "Lines of the log that were dropped because stderr was blocked or failed.", {})
+        .add({}, static_cast<double>(monitoring::dropped_log_lines()));
   });
 }
 

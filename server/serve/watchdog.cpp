@@ -16,10 +16,11 @@
 #include <string_view>
 #include <utility>
 
+#include "monitoring/log.h"
+#include "monitoring/standard_error.h"
 #include "os/descriptor.h"
 #include "os/executor.h"
 #include "os/retry.h"
-#include "server/serve/server_log.h"
 
 namespace stator::server {
 namespace {
@@ -45,6 +46,8 @@ bool read_thread_state(int id, os::ThreadActivity& thread) {
   thread.state = state == 'R' ? kRunnable : state == 'D' ? kUninterruptible : kAsleep;
   thread.cpu_ms = (user_ticks + kernel_ticks) * 1'000 / static_cast<uint64_t>(::sysconf(_SC_CLK_TCK));
   const std::string_view name = line.substr(0, name_end);
+  // No job waits for the log, so a hung disk behind it must not pass for the explanation of a deadlock.
+  if (name.ends_with(monitoring::kLogThreadName)) thread = {.state = kAsleep};
   thread.is_bystander = name.ends_with("(scrubber") || name.ends_with("(key-filter");
   return true;
 }
@@ -84,7 +87,8 @@ const char* stall_cause_name(os::StallCause cause) {
       verdict.exit == os::StallExit::kStuck
           ? "this node exits because it is stuck; start it again, and report this as a bug"
           : std::string("this node exits because it has not stopped in time waits_for=") + stall_cause_name(verdict.cause);
-  log_without_waiting(spdlog::level::critical, why + (verdict.executors.empty() ? "" : " executors=" + verdict.executors));
+  spdlog::critical("{}{}", why, verdict.executors.empty() ? "" : " executors=" + verdict.executors);
+  monitoring::flush_standard_error();
   std::_Exit(kStuckExitCode);
 }
 
@@ -119,10 +123,10 @@ void Watchdog::check() {
   stuck_ = !verdict.executors.empty();
   if (std::exchange(logged_, verdict.executors) != verdict.executors) {
     if (stuck_) {
-      log_without_waiting(spdlog::level::err, "this node is stuck: work waits, and none finishes executors=" + verdict.executors +
-                                                  " waits_for=" + stall_cause_name(verdict.cause));
+      spdlog::error("this node is stuck: work waits, and none finishes executors={} waits_for={}", verdict.executors,
+                    stall_cause_name(verdict.cause));
     } else {
-      log_without_waiting(spdlog::level::info, "this node is no longer stuck");
+      spdlog::info("this node is no longer stuck");
     }
   }
   const os::MutexLock lock(mutex_);

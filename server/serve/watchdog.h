@@ -1,5 +1,5 @@
 // Watchdog: the thread that samples this process for its StallJudge (os/stall_judge.h), logs the verdict, and ends a process that
-// is stuck or does not stop. It waits for no executor, and not for the logger's lock. Thread-safe.
+// is stuck or does not stop. It waits for no executor. Thread-safe.
 #pragma once
 
 #include <atomic>

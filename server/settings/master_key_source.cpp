@@ -11,11 +11,13 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <cstdio>
 #include <cstring>
 #include <fstream>
 #include <optional>
 
 #include "model/digest.h"
+#include "os/descriptor.h"
 #include "os/durable_file.h"
 #include "os/random.h"
 #include "os/shell.h"
@@ -40,15 +42,27 @@ model::Result<std::string, std::string> read_file(const std::string& path) {
   return text;
 }
 
+// Copies what the pipe holds now to stderr, and closes the pipe at its end.
+void relay_command_errors(os::Descriptor& pipe) {
+  pollfd ready{pipe.get(), POLLIN, 0};
+  if (::poll(&ready, 1, 0) <= 0) return;
+  std::string text(kSourceBytesMax, '\0');  // as much as a pipe holds
+  const ssize_t size = ::read(pipe.get(), text.data(), text.size());
+  if (size > 0) std::fwrite(text.data(), 1, static_cast<size_t>(size), stderr);
+  if (size == 0) pipe.reset();
+}
+
 // All of a pipe, up to its end; nothing where that takes too long or is too much.
-std::optional<std::string> read_all(int pipe) {
+std::optional<std::string> read_all(int pipe, os::Descriptor& errors) {
   const auto deadline = Clock::now() + kKeyCommandTimeout;
   std::string text;
   std::array<char, 4096> bytes;
   while (text.size() <= kSourceBytesMax) {
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()).count();
-    pollfd ready{pipe, POLLIN, 0};
-    if (left <= 0 || ::poll(&ready, 1, static_cast<int>(left)) == 0) return std::nullopt;
+    std::array<pollfd, 2> ready{{{pipe, POLLIN, 0}, {errors.get(), POLLIN, 0}}};
+    if (left <= 0 || ::poll(ready.data(), ready.size(), static_cast<int>(left)) == 0) return std::nullopt;
+    relay_command_errors(errors);
+    if (ready[0].revents == 0) continue;
     const ssize_t got = ::read(pipe, bytes.data(), bytes.size());
     if (got < 0 && errno == EINTR) continue;
     if (got <= 0) return text;
@@ -57,22 +71,29 @@ std::optional<std::string> read_all(int pipe) {
   return std::nullopt;
 }
 
-// An `isolated` command inherits only standard error: it can neither consume the caller's input nor hold its sockets open.
+// An `isolated` command inherits no file: it can neither consume the caller's input nor hold its sockets open. Another one keeps
+// a terminal for its prompts. Otherwise its errors pass through this process, so that a blocked log does not hold it up.
 model::Result<std::string, std::string> run(const std::string& command, bool isolated = false) {
-  std::array<int, 2> ends;
+  std::array<int, 2> ends{-1, -1};
+  if ((isolated || ::isatty(STDERR_FILENO) == 0) && ::pipe2(ends.data(), O_CLOEXEC) != 0)
+    return Failed(std::string("no pipe: ") + std::strerror(errno));
+  os::Descriptor errors(ends[0]), errors_of_command(ends[1]);
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return Failed(std::string("no pipe: ") + std::strerror(errno));
   const int input = isolated ? os::ShellFiles::kEmpty : os::ShellFiles::kInherited;
-  const pid_t pid = os::start_shell(command, {.input = input, .output = ends[1], .close_others = isolated});
+  const pid_t pid =
+      os::start_shell(command, {.input = input, .output = ends[1], .errors = errors_of_command.get(), .close_others = isolated});
   const int error = pid == 0 ? errno : 0;
   ::close(ends[1]);
+  errors_of_command.reset();
   if (error != 0) {
     ::close(ends[0]);
     return Failed(std::string("the command cannot be run: ") + std::strerror(error));
   }
-  auto text = read_all(ends[0]);
+  auto text = read_all(ends[0], errors);
   ::close(ends[0]);
   if (!text) ::kill(-pid, SIGKILL);
   const int status = os::wait_for_shell(pid);
+  relay_command_errors(errors);
   if (!text) return Failed(std::string("the command does not end, or prints no end of text"));
   if (status != 0) return Failed(std::string("the command fails; what it says of that is on stderr"));
   return std::move(*text);

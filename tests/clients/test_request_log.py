@@ -66,22 +66,6 @@ def test_the_list_is_bounded_and_the_setting_chooses_what_is_logged(own_server, 
     assert {"off": lines == 0, "problems": 10 <= lines < len(failed), "all": lines == len(failed) + 1}[mode]
 
 
-def test_requests_do_not_fill_a_log_that_nobody_reads(own_server):
-    server = own_server()
-    server.stop()
-    reader, writer = os.pipe()
-    os.write(writer, b"-" * 20_000)
-    with subprocess.Popen(server.command(), stdout=subprocess.PIPE, stderr=writer) as process, open(reader, "rb") as log:
-        try:
-            os.close(writer)
-            assert any(b"endpoint" in line for line in process.stdout)
-            request_id = send(server.port)
-            assert request_id in listed(*admin(server))
-        finally:
-            process.kill()
-        assert request_id.encode() not in log.read()
-
-
 def test_the_user_is_named_to_operators_only(own_server):
     server = own_server(args=["--auth", "on"])
     access = Access(server)

@@ -5,18 +5,15 @@ import contextlib
 import os
 import pathlib
 import signal
-import subprocess
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from botocore.exceptions import ReadTimeoutError
 from harness import raw_http, tables
 from harness.cold_disk import ColdDisk
 from harness.drill import Drill, settled_leader
 from harness.nodes import Nodes, Place
-from harness.ports import free_ports
 from harness.server import Server
 from harness.slow_disk import HANG_MS, SlowDisk
 from harness.thread_trap import ThreadTrap
@@ -97,25 +94,6 @@ def test_sigterm_ends_a_stuck_process(own_server: StartServer, tmp_path: pathlib
         assert server.stop() == STUCK_EXIT_CODE
     server.start()
     assert has_kept_item(server, table)
-
-
-def test_a_paused_reader_of_the_log_does_not_end_the_process() -> None:
-    server = Server(args=["--log-requests", "all"], watched=False)
-    server.port, server.admin_port = free_ports(2)
-    with subprocess.Popen(server.command(), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
-        try:
-            table = tables.create(server.client(attempts=10))
-            client = server.client(read_timeout=10)
-            with pytest.raises(ReadTimeoutError):
-                for _ in range(100_000):
-                    client.put_item(TableName=table, Item={"pk": {"S": "kept"}})
-            for _ in during(EXIT_AFTER_S + 10, interval=1):
-                assert process.poll() is None
-            assert process.stderr is not None
-            concurrent.futures.ThreadPoolExecutor(1).submit(process.stderr.read)
-            assert has_kept_item(server, table)
-        finally:
-            process.kill()
 
 
 def test_only_a_deadlock_ends_the_process(own_server: StartServer, tmp_path: pathlib.Path) -> None:

@@ -24,10 +24,12 @@ bool is_kill_point(std::string_view line) {
 
 }  // namespace
 
-// spdlog writes each line of the log with one call.
+// spdlog writes each line of the log with one call. The last line bypasses the server's queue, which the kill would leave behind.
 extern "C" size_t fwrite(const void* data, size_t size, size_t count, FILE* stream) {
   static const auto original = reinterpret_cast<decltype(&fwrite)>(::dlsym(RTLD_NEXT, "fwrite"));
-  const size_t written = original(data, size, count, stream);
-  if (stream == stderr && is_kill_point({static_cast<const char*>(data), size * count})) std::raise(SIGKILL);
-  return written;
+  if (stream == stderr && is_kill_point({static_cast<const char*>(data), size * count})) {
+    [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, data, size * count);
+    std::raise(SIGKILL);
+  }
+  return original(data, size, count, stream);
 }
