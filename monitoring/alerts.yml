@@ -244,6 +244,15 @@ groups:
           runbook: docs/runbook.md#statorvectormemorylow
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorvectormemorylow'
 
+      - alert: StatorWorkWaiting
+        expr: stator_problems{kind="work_waiting"} > 0
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "Background work on {{ $labels.instance }} cannot go on"
+          runbook: docs/runbook.md#statorworkwaiting
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorworkwaiting'
+
       - alert: StatorStorageMemoryLow
         expr: stator_problems{kind="storage_memory_low"} > 0
         for: 10m

@@ -41,6 +41,7 @@ enum class ProblemKind : uint8_t {
   kTriggerFailing,
   kJobFailing,
   kVectorMemoryLow,
+  kWorkWaiting,
   kStorageMemoryLow,
   kCollectionsSplit,
   kCollectionKeptWhole,

@@ -29,6 +29,7 @@ using monitoring::Problems;
 
 // Jobs also fail during an election.
 constexpr std::chrono::seconds kJobFailingAfter{30};
+constexpr std::chrono::seconds kWorkWaitingAfter{10};
 
 std::string partition_count(size_t count) { return std::to_string(count) + (count == 1 ? " partition" : " partitions"); }
 
@@ -50,6 +51,19 @@ void add_local_problems(const ClusterView& view, const NodeStorage& storage, Pro
   if (storage.disk->low()) add_full_disk(view, storage, problems);
   if (view.clock.is_skewed())
     add_about_node(ProblemKind::kClockSkewed, view.self(), " leads nothing: its clock is more than a second off", problems);
+}
+
+void add_space_waits(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
+  using Work = storage::SpaceWaits::Work;
+  const auto begun_before = storage::SpaceWaits::Clock::now() - kWorkWaitingAfter;
+  for (const auto& [work, cause] : storage.store->items().waits().since(begun_before)) {
+    const char* name = work == Work::kDeletion         ? "the deletion of unused rows"
+                       : work == Work::kDroppedRewrite ? "freeing the space of deleted tables and replicas"
+                                                       : "freeing the space of deleted items";
+    const std::string subject = name + (" on " + node_subject(view.self().value));
+    problems.push_back(
+        make_problem(ProblemKind::kWorkWaiting, subject, std::string(subject).append(" waits for ").append(cause)));
+  }
 }
 
 void add_lack_of_vector_memory(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
@@ -257,6 +271,7 @@ void add_node_problems(const ClusterView& view, const NodeStorage& storage, cons
                        const std::string& stuck_executors, Problems& problems) {
   add_local_problems(view, storage, problems);
   add_impairments(view, stuck_executors, problems);
+  add_space_waits(view, storage, problems);
   add_lack_of_vector_memory(view, storage, problems);
   add_lack_of_storage_memory(view, storage, problems);
   const ClusterView::StatePtr state = view.state();

@@ -15,6 +15,8 @@
 namespace stator::actors {
 
 constexpr uint32_t kSnapshotStallTicks = 500;
+// Where items expire, a rewrite waits during most of a long transfer. So a short stall must not cost the transfer its progress.
+constexpr uint32_t kSnapshotGiveUpTicks = 3'000;
 
 ReplicaSnapshots::ReplicaSnapshots(storage::Store& store, storage::Applier& applier, SnapshotService* service,
                                    storage::ReplicaAddress address, std::shared_ptr<ReplicaMailbox> mailbox,
@@ -44,7 +46,12 @@ std::function<void()> ReplicaSnapshots::back(Function function) const {
 void ReplicaSnapshots::request(const raft::SnapshotRequest& request) {
   if (!service_) return give_up(request, "this node sends no snapshots");
   if (Outgoing* outgoing = find(request.stream)) {
-    if (std::exchange(outgoing->request.offset, request.offset) != request.offset) outgoing->stalled_ticks = 0;
+    outgoing->request.offset = request.offset;
+    // A receiver whose disk hangs is sent the same pieces again and again, which is no progress.
+    if (request.offset == 0 || request.offset > outgoing->furthest) {
+      outgoing->furthest = request.offset;
+      outgoing->stalled_ticks = 0;
+    }
     return read_piece(*outgoing);
   }
   const auto known = std::find_if(waiting_.begin(), waiting_.end(),
@@ -183,6 +190,7 @@ void ReplicaSnapshots::send_piece(const raft::SnapshotRequest& request,
 // A transfer of which nothing is acknowledged is soon closed by Raft.
 void ReplicaSnapshots::tick(uint32_t count) {
   if (sending_.empty()) return;
+  std::vector<raft::SnapshotRequest> in_the_way;
   for (auto& [stream, outgoing] : sending_) {
     if (outgoing.request.offset == 0 || outgoing.reading || outgoing.awaits_budget) continue;
     const uint32_t before = std::exchange(outgoing.stalled_ticks, outgoing.stalled_ticks + count);
@@ -193,7 +201,11 @@ void ReplicaSnapshots::tick(uint32_t count) {
       (void)service_->try_submit([reader = outgoing.reader] { reader->release_files(); });
     }
     outgoing.aside = outgoing.aside || service_->try_step_aside();
+    if (outgoing.stalled_ticks >= kSnapshotGiveUpTicks && outgoing.reader && outgoing.reader->holds_up_freeing())
+      in_the_way.push_back(outgoing.request);
   }
+  for (const raft::SnapshotRequest& request : in_the_way)
+    give_up(request, "its receiver has stalled, and the copy keeps the space of deleted items from being freed");
   begin_next();
 }
 

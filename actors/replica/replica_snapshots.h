@@ -55,7 +55,7 @@ class ReplicaSnapshots {
 
   // Entries were applied: a snapshot that was opened ahead of that may go on.
   void applied();
-  // Lets transfers whose receivers have stalled make way for others.
+  // Lets transfers whose receivers have stalled make way for others, and gives them up if they keep disk space from being freed.
   void tick(uint32_t count);
   bool installing() const { return installing_; }
   // A block of requests was written while the snapshot to be sent was opened.
@@ -71,7 +71,8 @@ class ReplicaSnapshots {
     bool opens_again = false;
     bool sent_last = false;
     bool aside = false;          // it has given up the right to send (SnapshotService::try_step_aside)
-    uint32_t stalled_ticks = 0;  // since another piece than before was requested
+    uint64_t furthest = 0;       // the offset of the last piece that was requested for the first time
+    uint32_t stalled_ticks = 0;  // since then
   };
   // Alive as long as a piece of it is being written.
   struct Incoming {

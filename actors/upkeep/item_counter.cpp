@@ -63,7 +63,7 @@ std::optional<bool> continue_recount(const LedPartition& partition, const std::s
     storage::Snapshot snapshot = items.snapshot();
     auto state = items.partition_state(partition.id, &snapshot);
     if (!state.ok()) return std::nullopt;
-    snapshot.restrict_to(state->space, state->applied.range);
+    snapshot.keep_for("the recount of partition " + std::to_string(partition.id.value), state->space, state->applied.range);
     counted->snapshot = std::move(snapshot);
     counted->state = std::move(*state);
     counted->cursor = counted->state.applied.range.from;

@@ -79,6 +79,13 @@ bool RangeRewrite::has_room() const {
   return engine_.spare_bytes() > 0 || (deleted_ == Deleted::kAll && engine_.spare_bytes(dead_bytes) > 0);
 }
 
+// Any older snapshot makes LevelDB keep deleted rows. Faster scans are not worth that a transfer is given up.
+bool RangeRewrite::awaits_snapshots() {
+  if (only_stripe_) return engine_.open_snapshots().has_any_before(next_snapshot_);
+  awaited_snapshot_ = engine_.open_snapshots().await_all_before(next_snapshot_);
+  return !awaited_snapshot_.empty();
+}
+
 RangeRewrite::Progress RangeRewrite::step() {
   const Progress progress = advance();
   if (progress == Progress::kDone || progress == Progress::kFailed) phase_ = Phase::kEnded;
@@ -88,8 +95,7 @@ RangeRewrite::Progress RangeRewrite::step() {
 RangeRewrite::Progress RangeRewrite::advance() {
   if (phase_ == Phase::kEnded) return Progress::kDone;
   if (engine_.failure()) return Progress::kFailed;  // LevelDB compacts nothing any more
-  // Any older snapshot makes LevelDB keep deleted rows.
-  if (phase_ == Phase::kFlush && engine_.open_snapshots().has_any_before(next_snapshot_)) return Progress::kWaiting;
+  if (phase_ == Phase::kFlush && awaits_snapshots()) return Progress::kWaiting;
   lacks_room_ = !has_room();
   if (lacks_room_) return Progress::kWaiting;
   if (phase_ == Phase::kFlush) return flush();

@@ -35,6 +35,8 @@ class RangeRewrite {
   Progress step();
   // Whether the last step waited for room on the disk.
   bool lacks_room() const { return lacks_room_; }
+  // The holder of the snapshot for which the last step waited. It is empty for a rewrite of one stripe, which frees no space.
+  const std::string& awaited_snapshot() const { return awaited_snapshot_; }
   // What the ranges take in tables now.
   uint64_t bytes() const;
 
@@ -47,6 +49,7 @@ class RangeRewrite {
   };
   StripeRange stripes() const;
   bool has_room() const;
+  bool awaits_snapshots();
   Progress advance();
   Progress flush();
   Progress divide_some();
@@ -60,6 +63,7 @@ class RangeRewrite {
   std::optional<size_t> only_stripe_;
   Phase phase_ = Phase::kFlush;
   bool lacks_room_ = false;
+  std::string awaited_snapshot_;
   std::vector<Undivided> undivided_;
   std::optional<size_t> listed_stripe_;
   std::vector<std::string> table_starts_;  // the first keys of that stripe's tables, in order and distinct

@@ -55,6 +55,11 @@ void repeat_rewrites_for_scans(const StripedEngine& engine) {
 // Begins after the bare prefix, which a table's index may use as the key of the previous space's last block.
 RangeRewrite::Range keys_of_spaces(SpaceId first, SpaceId end) { return {space_prefix(first) + '\0', space_prefix(end)}; }
 
+std::string_view wait_cause_of(const std::optional<RangeRewrite>& rewrite) {
+  if (!rewrite) return {};
+  return rewrite->lacks_room() ? kWaitsForRoom : rewrite->awaited_snapshot();
+}
+
 }  // namespace
 
 Compactor::Compactor(ItemStore& items, CompactorLimits limits)
@@ -96,6 +101,8 @@ void Compactor::run() {
     if (const auto now = Clock::now(); now >= ticked_at_ + limits_.tick) tick(now);
     const bool scans_go_on = step_for_scans();
     const bool goes_on = step_dropped() || step_garbage() || scans_go_on;
+    items_.waits().set(SpaceWaits::Work::kDroppedRewrite, plan_awaits_room_ ? kWaitsForRoom : wait_cause_of(dropped_rewrite_));
+    items_.waits().set(SpaceWaits::Work::kGarbageRewrite, wait_cause_of(garbage_rewrite_));
     lock.lock();
     const auto wanted = [this] { return stopping_ || scans_ask_ || (woken_ && !dropped_rewrite_); };
     if (!goes_on) changed_.wait_until(lock, std::min(ticked_at_ + limits_.tick, next_step_at_), wanted);
@@ -120,14 +127,16 @@ void Compactor::tick(Clock::time_point now) {
 
 void Compactor::plan_dropped() {
   StripedEngine& engine = items_.engine();
-  plan_awaits_room_ = engine.spare_bytes([](size_t) { return UINT64_MAX; }) == 0;  // for the memory tables alone
-  if (plan_awaits_room_) return;
-  const auto known = std::exchange(planned_empty_, items_.empty_spaces());
-  if (planned_empty_ == known) return;
+  plan_awaits_room_ = false;
+  auto empty = items_.empty_spaces();
+  if (empty == planned_empty_) return;
   // A space may have been in the memory tables alone, and then only the logs show its size.
-  const uint64_t logged = bytes_logged_by(engine);
-  if (logged - logged_at_flush_ >= kLoggedBytesKept && engine.flush_in_turn({0, engine.stripes() - 1}).ok())
-    logged_at_flush_ = logged;
+  if (const uint64_t logged = bytes_logged_by(engine); logged - logged_at_flush_ >= kLoggedBytesKept) {
+    plan_awaits_room_ = engine.spare_bytes([](size_t) { return UINT64_MAX; }) == 0;  // for the memory tables alone
+    if (plan_awaits_room_) return;
+    if (engine.flush_in_turn({0, engine.stripes() - 1}).ok()) logged_at_flush_ = logged;
+  }
+  const auto known = std::exchange(planned_empty_, std::move(empty));
   std::vector<RangeRewrite::Range> ranges;
   for (const auto& spaces : planned_empty_) {
     if (std::ranges::binary_search(known, spaces)) continue;

@@ -27,6 +27,7 @@
 #include "storage/engine/striped_engine.h"
 #include "storage/items/partition_state.h"
 #include "storage/items/row_iterator.h"
+#include "storage/items/space_waits.h"
 
 namespace stator::storage {
 
@@ -152,6 +153,7 @@ class ItemStore {
   // The memory table to disk: before a clean close.
   Result<void> flush();
   StripedEngine& engine() { return *engine_; }
+  SpaceWaits& waits() { return waits_; }
 
  private:
   static constexpr size_t kWriteBackBytes = 1024 * 1024;
@@ -187,6 +189,7 @@ class ItemStore {
   struct DeletionStep;
   void load_deletion_position(SpaceId space, std::string_view saved);
   std::vector<DroppedSpace> next_deletions() const;
+  Result<bool> delete_single_rows(std::span<const DroppedSpace> queue, size_t rows_max);
   Result<bool> delete_some(const DroppedSpace& dropped, size_t rows_max);
   void end_deletion(const DroppedSpace& dropped, bool has_failed);
   Result<void> find_in_space(const DroppedSpace& dropped, size_t rows_max, DeletionStep& step) const;
@@ -210,6 +213,7 @@ class ItemStore {
 
   const std::unique_ptr<StripedEngine> engine_;
   mutable AppliedRows applied_rows_;
+  SpaceWaits waits_;
   std::function<void(const ApplyBatch&)> watcher_;
   std::mutex sync_mutex_;                // one sync at a time; before write_mutex_
   mutable std::mutex write_mutex_;       // one writer at a time; before the others
@@ -226,6 +230,7 @@ class ItemStore {
   std::unique_ptr<TableDiscard> discard_;
   std::vector<SpaceId> discarding_;  // the spaces of discard_
   bool lacks_room_ = false;
+  std::string awaited_reader_;  // the holder of a snapshot that keeps a space out of the discard
   bool unsynced_ = false;    // by write_mutex_: something was written since the last sync
   uint64_t next_space_ = 1;  // by write_mutex_
 };

@@ -88,7 +88,12 @@ Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
   const std::vector<DroppedSpace> queue = next_deletions();
   if (!discard_) begin_discard(queue);
   if (discard_) step_discard();
-  if (discard_) return true;
+  auto more = discard_ ? Result<bool>(true) : delete_single_rows(queue, rows_max);
+  waits_.set(SpaceWaits::Work::kDeletion, lacks_room_ ? kWaitsForRoom : awaited_reader_);
+  return more;
+}
+
+Result<bool> ItemStore::delete_single_rows(std::span<const DroppedSpace> queue, size_t rows_max) {
   auto next = queue.begin();
   for (int step = 0; step < kDeletionStepsMax && !lacks_room_; ++step) {
     next = std::find_if(next, queue.end(), [this](const DroppedSpace& one) { return deletions_[one.space].to_discard.empty(); });

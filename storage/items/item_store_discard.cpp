@@ -58,24 +58,29 @@ void ItemStore::begin_discard(std::span<const DroppedSpace> queue) {
     const Deletion& deletion = deletions_[dropped.space];
     return !deletion.planned_scope || !deletion.to_discard.empty();
   };
+  awaited_reader_.clear();
   if (std::ranges::none_of(queue, is_undecided)) return;
-  // The markers of single rows take room themselves.
-  const bool is_urgent = engine_->spare_bytes() == 0;
+  const bool is_short_of_room = engine_->spare_bytes() == 0;
   std::vector<TableDiscard::Unused> unused;
   for (const DroppedSpace& dropped : queue) {
     if (!is_undecided(dropped)) continue;
     plan_deletion(dropped);
     Deletion& deletion = deletions_[dropped.space];
     if (deletion.to_discard.empty()) continue;
-    if (!engine_->open_snapshots().has_reader_before(deletion.next_snapshot, deletion.to_discard)) {
+    std::string reader = engine_->open_snapshots().await_readers_before(deletion.next_snapshot, deletion.to_discard);
+    if (reader.empty()) {
       const auto confirm = [this, dropped](std::span<const TablePart> parts) { return confirm_unused(dropped, parts); };
       unused.push_back({deletion.to_discard, confirm});
       discarding_.push_back(dropped.space);
-    } else if (!is_urgent && bytes_of_ranges(*engine_, deletion.to_discard) < TableDiscard::kWorthwhileBytes) {
+    } else if (is_short_of_room || bytes_of_ranges(*engine_, deletion.to_discard) >= TableDiscard::kWorthwhileBytes) {
+      awaited_reader_ = std::move(reader);
+    } else {
       deletion.to_discard.clear();  // A snapshot keeps seeing the rows that are deleted one by one.
     }
   }
   if (unused.empty()) return;
+  // Deleting single rows takes room for their markers, and frees nothing until all older snapshots have ended.
+  const bool is_urgent = is_short_of_room || engine_->open_snapshots().has_any_kept();
   const uint64_t bytes_min = is_urgent ? kUrgentDiscardBytes : TableDiscard::kWorthwhileBytes;
   discard_ = std::make_unique<TableDiscard>(*engine_, std::move(unused), bytes_min);
 }

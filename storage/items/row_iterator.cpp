@@ -61,8 +61,8 @@ struct Snapshot::State {
 Snapshot::Snapshot(const StripedEngine& engine, AppliedRows& applied, StripeRange stripes)
     : state_(std::make_shared<State>(engine, applied, stripes)) {}
 
-void Snapshot::restrict_to(SpaceId space, const model::KeyRange& items) const {
-  state_->engine.open_snapshots().restrict_to(state_->stripes.id, bulk_ranges(space, items));
+SnapshotIsAwaited Snapshot::keep_for(std::string holder, SpaceId space, const model::KeyRange& items) const {
+  return state_->engine.open_snapshots().keep_for(state_->stripes.id, std::move(holder), bulk_ranges(space, items));
 }
 
 Result<std::optional<std::string>> Snapshot::get(std::string_view key) const {

@@ -35,8 +35,9 @@ class Snapshot {
 
   // By a whole key.
   Result<std::optional<std::string>> get(std::string_view key) const;
-  // For a snapshot that stays open for long. It then delays the deletion of only these items, and of their space as a whole.
-  void restrict_to(SpaceId space, const model::KeyRange& items) const;
+  // For a snapshot that stays open for long. It then delays the deletion of only these items, and of their space as a whole. It
+  // still delays every rewrite. `holder` completes the sentence "it waits for".
+  SnapshotIsAwaited keep_for(std::string holder, SpaceId space, const model::KeyRange& items) const;
 
  private:
   friend class RowIterator;

@@ -127,7 +127,6 @@ Result<std::unique_ptr<SnapshotReader>> SnapshotReader::open(const ItemStore& it
   Snapshot snapshot = items.snapshot();
   auto state = items.partition_state(partition, &snapshot);
   if (!state) return Failure(std::move(state.error()));
-  snapshot.restrict_to(state->space, state->applied.range);
   return std::unique_ptr<SnapshotReader>(
       new SnapshotReader(items, std::move(snapshot), std::move(*state), piece_bytes, changes));
 }
@@ -137,6 +136,8 @@ SnapshotReader::SnapshotReader(const ItemStore& items, Snapshot snapshot, Partit
     : items_(items),
       snapshot_(std::move(snapshot)),
       state_(std::move(state)),
+      is_awaited_(snapshot_.keep_for("the copy of partition " + std::to_string(state_.partition.value), state_.space,
+                                     state_.applied.range)),
       piece_bytes_(piece_bytes),
       changes_(changes) {}
 

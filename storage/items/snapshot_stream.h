@@ -65,6 +65,8 @@ class SnapshotReader {
   // Lets LevelDB delete the files that compactions have replaced, and releases the rows if all have been read. read() does this
   // now and then by itself.
   void release_files();
+  // Whether the freeing of disk space waits for this reader's end. Any thread may ask at any time.
+  bool holds_up_freeing() const { return *is_awaited_; }
 
  private:
   SnapshotReader(const ItemStore& items, Snapshot snapshot, PartitionState state, size_t piece_bytes,
@@ -79,6 +81,7 @@ class SnapshotReader {
   const ItemStore& items_;
   Snapshot snapshot_;  // empty once the rows have been released
   const PartitionState state_;
+  const SnapshotIsAwaited is_awaited_;
   const size_t piece_bytes_;
   const ChangeLog* const changes_;
   std::vector<RowChange> extra_;

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <random>
 
+#include "storage/engine/range_rewrite.h"
 #include "storage/items/snapshot_stream.h"
 #include "tests/unit/storage/fixtures.h"
 
@@ -86,7 +87,9 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
     EXPECT_TRUE(rows.status().ok());
     return count;
   }
+  std::string deletion_waits_for() const { return items_->waits().since(SpaceWaits::Clock::now())[SpaceWaits::Work::kDeletion]; }
   void expect_freed() {
+    EXPECT_EQ(deletion_waits_for(), "");
     items_->engine().change_compaction_demand(1);
     items_->engine().run_background();
     items_->engine().change_compaction_demand(-1);
@@ -117,6 +120,7 @@ TEST_P(FullDiskDeletion, ADeletionWithoutRoomWritesNoTableAndALaterOneFreesBoth)
   drop(1);
   for (int attempt = 0; attempt < 10; ++attempt) ASSERT_FALSE(delete_all());
   EXPECT_LT(disk_.used_bytes(), full_bytes_ + 4096);
+  EXPECT_EQ(deletion_waits_for(), kWaitsForRoom);
   drop(2);
   ASSERT_TRUE(delete_all());
   expect_freed();
@@ -141,10 +145,25 @@ TEST_P(FullDiskDeletion, ADeletionThatWaitsForAReaderLetsOthersPass) {
   drop(2);
   while (items_->empty_spaces().empty()) ASSERT_TRUE(items_->delete_dropped_rows(500).value());
   EXPECT_EQ(rows_of(1), rows);
+  EXPECT_EQ(deletion_waits_for(), "the copy of partition 101");
+  EXPECT_TRUE((*transfer)->holds_up_freeing());
   EXPECT_LT(items_->approximate_bytes(spaces_[2]), full_bytes_ / 10);
   transfer->reset();
   ASSERT_TRUE(delete_all());
   expect_freed();
+}
+
+TEST_P(FullDiskDeletion, ACopyOfAnotherPartitionHoldsUpOnlyRewrites) {
+  fill(1);
+  const auto transfer = SnapshotReader::open(*items_, PartitionId(100));
+  drop(1);
+  ASSERT_TRUE(delete_all());
+  expect_freed();
+  EXPECT_FALSE((*transfer)->holds_up_freeing());
+  RangeRewrite rewrite(items_->engine(), {{space_prefix(spaces_[1]), space_prefix(spaces_[2])}});
+  EXPECT_EQ(rewrite.step(), RangeRewrite::Progress::kWaiting);
+  EXPECT_EQ(rewrite.awaited_snapshot(), "the copy of partition 100");
+  EXPECT_TRUE((*transfer)->holds_up_freeing());
 }
 
 // A flush once let LevelDB begin the compaction that the scheduler was holding back.
