@@ -135,6 +135,7 @@ nav:
       - internals/storage_format.md
       - internals/space.md
       - internals/compaction.md
+      - internals/leveldb.md
       - internals/versions.md
       - internals/resources.md
       - internals/bounds.md

@@ -5,7 +5,7 @@
 function(stator_check_versions RESULT)
   set(LINES "")
 
-  # storage/files reads LevelDB's file formats, and storage/engine depends on when it compacts and how it iterates.
+  # docs/internals/leveldb.md lists what Stator assumes about LevelDB.
   if(leveldb_FOUND AND NOT leveldb_VERSION MATCHES "^1\\.23(\\.|$)")
     string(APPEND LINES "  LevelDB 1.23, but ${leveldb_DIR} has version ${leveldb_VERSION}\n")
     unset(leveldb_DIR CACHE)  # The next run searches again.

@@ -262,6 +262,15 @@ groups:
           runbook: docs/runbook.md#statorstoragememorylow
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorstoragememorylow'
 
+      - alert: StatorStorageBlocksSmall
+        expr: stator_problems{kind="storage_blocks_small"} > 0
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }} has grown, and would need less memory for its storage files after a restart"
+          runbook: docs/runbook.md#statorstorageblockssmall
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorstorageblockssmall'
+
       - alert: StatorCollectionsSplit
         expr: stator_problems{kind="collections_split"} > 0
         for: 10m

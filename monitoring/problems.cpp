@@ -84,6 +84,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
     {ProblemKind::kStorageMemoryLow, "storage_memory_low", "info", "StatorStorageMemoryLow", false,
      "Add nodes, or raise the limit that is named: --memory, or that on open files to 12,000 more than the storage files. Reads "
      "still work, but take longer."},
+    {ProblemKind::kStorageBlocksSmall, "storage_blocks_small", "info", "StatorStorageBlocksSmall", false,
+     "Restart the node when it is convenient. Its new storage files then need less memory."},
     {ProblemKind::kCollectionsSplit, "collections_split", "info", "StatorCollectionsSplit", false,
      "If the order of each item is enough, tag the table with stator:split-collections=on. Otherwise copy it into a new table "
      "that has a stream."},

@@ -43,6 +43,7 @@ enum class ProblemKind : uint8_t {
   kVectorMemoryLow,
   kWorkWaiting,
   kStorageMemoryLow,
+  kStorageBlocksSmall,
   kCollectionsSplit,
   kCollectionKeptWhole,
   kHotKey,

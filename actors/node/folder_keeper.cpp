@@ -10,7 +10,7 @@
 #include "actors/node/disk_pressure.h"
 #include "actors/node/space_use.h"
 #include "cluster/metadata/disk_space.h"
-#include "storage/engine/table_cache.h"
+#include "storage/engine/internals/table_cache.h"
 #include "storage/files/needed_build.h"
 
 namespace stator::actors {
@@ -28,14 +28,10 @@ std::optional<uint64_t> held_replica_bytes(const ClusterView& view, bool is_new)
   return bytes;
 }
 
-// Jobs come before open tables. A quarter of what both leave stays free, so that they can grow until the next check.
 void lend_vector_memory(const NodeStorage& storage) {
   const storage::VectorTotals& vectors = storage.vectors->totals();
-  const NodeMemory& memory = *storage.memory;
-  memory.set_vector_bytes(vectors.bytes + vectors.changed_key_bytes);
-  const uint64_t unused = memory.background->free();
-  const uint64_t lent = unused - std::min(unused, memory.shares.background + memory.shares.excess);
-  storage.store->items().engine().table_cache().set_borrowed_bytes(lent / 4 * 3);
+  storage.memory->set_vector_bytes(vectors.bytes + vectors.changed_key_bytes);
+  storage.store->items().engine().table_cache().set_borrowed_bytes(storage.memory_lent_to_tables());
 }
 
 }  // namespace

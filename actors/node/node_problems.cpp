@@ -18,7 +18,7 @@
 #include "cluster/metadata/planner/repair_plan.h"
 #include "cluster/metadata/whole_collections.h"
 #include "model/text.h"
-#include "storage/engine/table_cache.h"
+#include "storage/engine/internals/table_cache.h"
 
 namespace stator::actors {
 namespace {
@@ -92,6 +92,12 @@ void add_lack_of_storage_memory(const ClusterView& view, const NodeStorage& stor
                    text + ": they need about " + megabytes(bytes / open * files) + " of memory, and have " + megabytes(bytes_max),
                    problems);
   }
+}
+
+void add_small_blocks(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
+  if (!storage.store->items().engine().would_choose_larger_blocks()) return;
+  add_about_node(ProblemKind::kStorageBlocksSmall, view.self(), " has outgrown the block size that it chose at its start",
+                 problems);
 }
 
 // LoadMonitor reports the collections that are too busy.
@@ -274,6 +280,7 @@ void add_node_problems(const ClusterView& view, const NodeStorage& storage, cons
   add_space_waits(view, storage, problems);
   add_lack_of_vector_memory(view, storage, problems);
   add_lack_of_storage_memory(view, storage, problems);
+  add_small_blocks(view, storage, problems);
   const ClusterView::StatePtr state = view.state();
   if (state) add_collection_problems(view, *state, problems);
   if (state && view.alone()) add_missing_leaders(view, *state, problems);

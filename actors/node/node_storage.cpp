@@ -9,6 +9,7 @@
 #include "actors/replica/turn_pass.h"
 #include "cluster/wire/administer_messages.h"
 #include "model/assert.h"
+#include "storage/engine/internals/table_cache.h"
 #include "storage/files/damage_mark.h"
 #include "storage/files/env_memory.h"
 #include "storage/files/needed_build.h"
@@ -42,9 +43,15 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   if (options.in_memory) store_options.changes = {options.changes_in_memory_bytes / 16, options.changes_in_memory_bytes};
   if (options.in_memory) store_options.stripes.count = 1;
   store_options.defer_changes = true;
+  store_options.items.borrowed_table_bytes = memory_lent_to_tables();
   auto opened = storage::Store::open(*files, folder, store_options, observer);
   if (!opened.ok()) return model::Failure(explain_refusal(folder, opened.error()));
   store = std::move(*opened);
+  if (const storage::StripedEngine& engine = store->items().engine(); engine.table_cache().databases() != engine.stripes()) {
+    spdlog::warn(
+        "LevelDB did not accept the server's cache of open storage files, so it keeps fewer of them open, and reads of "
+        "large tables are slower; link the server with LevelDB's shared library, without -Bsymbolic");
+  }
   // A single process writes the newest format at once. In a cluster that begins when the upgrade is finalized (folder_keeper.h).
   if (!replicated_) {
     const auto raised =
@@ -67,6 +74,13 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);
   if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get(), memory->shares.link / 4, background.get());
   return {};
+}
+
+// Jobs come before open tables. A quarter of what they and the vectors leave stays free, so that both can grow until the next
+// check.
+uint64_t NodeStorage::memory_lent_to_tables() const {
+  const uint64_t unused = memory->background->free();
+  return (unused - std::min(unused, memory->shares.background + memory->shares.excess)) / 4 * 3;
 }
 
 model::Result<void, std::string> NodeStorage::commit() const {

@@ -36,6 +36,8 @@ class NodeStorage {
   // Until this is called the data folder is unchanged, so that a refused start leaves it as it was, and nothing is durable. So it
   // comes before any replica runs.
   model::Result<void, std::string> commit() const;
+  // What the open table files may borrow now from the share of the vector indexes.
+  uint64_t memory_lent_to_tables() const;
   // Adds what the operator can do about the damage that made a start fail.
   std::string with_remedy(const std::string& refusal) const;
   // In this order. Each accepts a store that was never opened.

@@ -8,10 +8,10 @@
 #include "leveldb/filter_policy.h"
 #include "model/assert.h"
 #include "model/text.h"
-#include "storage/engine/counting_comparator.h"
+#include "storage/engine/internals/counting_comparator.h"
 #include "storage/engine/internals/memory_table.h"
 #include "storage/engine/lost_rows.h"
-#include "storage/engine/table_cache.h"
+#include "storage/engine/internals/table_cache.h"
 #include "storage/files/manifest.h"
 #include "storage/files/read_scope.h"
 #include "storage/files/slice.h"
@@ -73,6 +73,7 @@ Result<std::unique_ptr<Engine>> Engine::open(FileSystem& files, const std::strin
   leveldb_options.max_open_files = options.open_files_max;
   leveldb_options.block_cache = engine->cache_.get();
   leveldb_options.max_file_size = options.table_bytes;
+  leveldb_options.block_size = options.block_bytes;
   leveldb_options.compression = options.compress ? leveldb::kSnappyCompression : leveldb::kNoCompression;
   leveldb_options.filter_policy = engine->filter_.get();
   leveldb::DB* db = nullptr;

@@ -35,6 +35,8 @@ struct EngineOptions {
   size_t table_bytes = 2 * 1024 * 1024;        // LevelDB's max_file_size
   int open_files_max = 500;
   uint64_t open_table_bytes = 20 * 1024 * 1024;  // for the indexes and filters of open tables, in StripedEngine
+  uint64_t borrowed_table_bytes = 0;             // what they are expected to borrow later, in addition
+  size_t block_bytes = 4096;                     // of new table files, before compression
   TableCache* table_cache = nullptr;             // outlives the engine; null: LevelDB's own
   int bloom_bits = 10;   // 0: no filter
   bool compress = true;  // snappy
@@ -104,6 +106,7 @@ class Engine {
   bool is_over_size() const;
   // The disk space that writing the memory table and any one compaction may need, if so many bytes of tables are not copied.
   uint64_t room_for_compaction(uint64_t dead_bytes) const;
+  size_t block_bytes() const { return options_.block_bytes; }
   uint64_t free_bytes() const { return files_.free_bytes(path_); }
   // Bytes on disk in [from, to), approximately.
   uint64_t approximate_bytes(std::string_view from, std::string_view to) const;

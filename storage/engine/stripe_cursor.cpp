@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "storage/engine/counting_comparator.h"
 #include "storage/engine/empty_ranges.h"
+#include "storage/engine/internals/counting_comparator.h"
 #include "storage/engine/scan_waste.h"
 
 namespace stator::storage {

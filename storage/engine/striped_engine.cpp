@@ -5,19 +5,19 @@
 #include <map>
 #include <utility>
 
-#include "storage/engine/block_size.h"
 #include "storage/engine/buffer_sizes.h"
 #include "storage/engine/compaction_need.h"
 #include "storage/engine/fork_join.h"
+#include "storage/engine/internals/table_cache.h"
 #include "storage/engine/key_layout.h"
 #include "storage/engine/stripe.h"
-#include "storage/engine/table_cache.h"
 
 namespace stator::storage {
 
 StripedEngine::StripedEngine(size_t count, StripeOptions options, const EngineOptions& totals)
     : manual_(totals.background == DatabaseEnv::Background::kManual),
       writers_(manual_ ? 1 : std::max<size_t>(options.writers, 1)),
+      expected_open_table_bytes_(totals.open_table_bytes + totals.borrowed_table_bytes),
       scheduler_(std::make_unique<CompactionScheduler>(count, CompactionLimits{.concurrent = writers_})),
       logs_(count > 1 ? std::make_unique<WalGroup>() : nullptr),
       table_cache_(std::make_unique<TableCache>(totals.open_table_bytes, totals.open_files_max)),
@@ -86,14 +86,24 @@ CompactionNeed StripedEngine::prepare_compaction(size_t stripe) const {
   const Engine& engine = *engines_[stripe];
   // A store in memory has a single stripe, and no room for more dead entries.
   if (stripes() == 1) return {engine.is_over_size(), engine.level0_files()};
-  const std::vector<Engine::Level> levels = engine.levels();
-  uint64_t bytes = 0;
-  for (const Engine::Level& level : levels) bytes += level.bytes;
-  set_block_bytes_of_this_thread(block_bytes_for(bytes * stripes(), table_cache_->bytes_max()));
-  CompactionNeed need = compaction_need_of(levels);
+  CompactionNeed need = compaction_need_of(engine.levels());
   // spare_bytes() keeps no room for the extra place, since a nearly full disk can do without it.
   need.may_take_extra_place = need.level0_files >= kLevel0FilesBehind && spare_bytes() > engine.room_for_compaction(0);
   return need;
+}
+
+// The sizes of levels are rounded. Without the margin, a restart might choose the same blocks again.
+bool StripedEngine::would_choose_larger_blocks() const {
+  return std::ranges::any_of(engines_, [this](const Engine* engine) {
+    uint64_t bytes = 0;
+    for (const Engine::Level& level : engine->levels()) bytes += level.bytes;
+    return block_bytes_for_stripe(bytes / 10 * 9) > engine->block_bytes();
+  });
+}
+
+// A store in memory has a single stripe, and never restarts.
+size_t StripedEngine::block_bytes_for_stripe(uint64_t stripe_bytes) const {
+  return block_bytes_for(stripes_.size() == 1 ? 0 : stripe_bytes * stripes_.size(), expected_open_table_bytes_);
 }
 
 // The memory table must end with a write that all stripes have.

@@ -79,6 +79,8 @@ class StripedEngine {
   // The free disk space less what the stripes that compact at the same time may need; 0 if they might run out, which would fail
   // the engine. `dead_bytes` says how much of a stripe's tables every compaction would drop.
   uint64_t spare_bytes(const std::function<uint64_t(size_t stripe)>& dead_bytes = nullptr) const;
+  // Whether the store has grown so much that the next start would give new table files larger blocks.
+  bool would_choose_larger_blocks() const;
   // For some seconds, only levels over their size and rewrites lead to compactions.
   void postpone_optional_compactions();
   // See CompactionScheduler::spread_writes_until().
@@ -116,13 +118,15 @@ class StripedEngine {
   class Recovery;
   // Runs the step for all stripes on up to `width` threads of `threads`, and returns the first error.
   Result<void> for_each(ForkJoin& threads, size_t width, const std::function<Result<void>(size_t)>& step) const;
-  // Called on the stripe's background thread, before work that is not urgent. It also sets the size of new blocks.
+  // Called on the stripe's background thread, before work that is not urgent.
   CompactionNeed prepare_compaction(size_t stripe) const;
   Result<void> write_memory_table(size_t stripe);
   size_t width_for_waiting() const;
+  size_t block_bytes_for_stripe(uint64_t stripe_bytes) const;
 
   const bool manual_;  // background work runs on request, and nothing runs side by side
   const size_t writers_;
+  const uint64_t expected_open_table_bytes_;
   const std::unique_ptr<CompactionScheduler> scheduler_;
   const std::unique_ptr<WalGroup> logs_;  // null with one stripe
   const std::unique_ptr<TableCache> table_cache_;

@@ -169,7 +169,8 @@ class StripedEngine::Recovery {
     if (!stripe.is_open()) {
       // Compactions of larger files need more room, which a nearly full disk must keep for deleting a table.
       const uint64_t stripe_bytes = std::min(found_[number].report.table_bytes, files_.free_bytes(paths_[number]));
-      const EngineOptions options = share_of(totals_, number, paths_.size(), stripe_bytes);
+      EngineOptions options = share_of(totals_, number, paths_.size(), stripe_bytes);
+      options.block_bytes = engine_.block_bytes_for_stripe(found_[number].report.table_bytes);
       auto opened = stripe.open(files_, paths_[number], options, observer_);
       if (!opened) return Failure(std::move(opened.error()));
     }

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "storage/engine/counting_comparator.h"
+#include "storage/engine/internals/counting_comparator.h"
 #include "storage/engine/empty_ranges.h"
 #include "storage/engine/scan_waste.h"
 #include "storage/files/thread_name.h"

@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "os/background_budget.h"
-#include "storage/engine/range_rewrite.h"
+#include "storage/engine/internals/range_rewrite.h"
 #include "storage/items/item_store.h"
 
 namespace stator::storage {

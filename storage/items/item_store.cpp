@@ -9,7 +9,7 @@
 
 #include "cluster/log/log_entry.h"
 #include "model/assert.h"
-#include "storage/engine/table_discard.h"
+#include "storage/engine/internals/table_discard.h"
 #include "storage/files/slice.h"
 
 namespace stator::storage {

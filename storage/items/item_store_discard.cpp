@@ -8,7 +8,7 @@
 
 #include "model/assert.h"
 #include "model/row_range.h"
-#include "storage/engine/table_discard.h"
+#include "storage/engine/internals/table_discard.h"
 #include "storage/items/item_store.h"
 
 namespace stator::storage {

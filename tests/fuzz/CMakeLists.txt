@@ -4,7 +4,7 @@
 set(FUZZ_TARGETS fuzz_expressions fuzz_item_record fuzz_keys fuzz_link fuzz_number fuzz_raft_messages fuzz_requests fuzz_statements
                  fuzz_csv fuzz_event_pattern fuzz_ion fuzz_manifest fuzz_policy fuzz_schedule fuzz_shard_iterator fuzz_tokens
                  fuzz_region_messages fuzz_lane_messages fuzz_journal_messages fuzz_template fuzz_forwarded_write
-                 fuzz_log_segment fuzz_damaged_store fuzz_http_head fuzz_operation_codecs fuzz_graph_messages)
+                 fuzz_log_segment fuzz_damaged_store fuzz_http_head fuzz_operation_codecs fuzz_graph_messages fuzz_leveldb_manifest)
 set(fuzz_requests_SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/api/harness.cpp)
 set(fuzz_requests_LIBRARIES stator_api)
 set(fuzz_item_record_LIBRARIES stator_api)
@@ -21,6 +21,7 @@ set(fuzz_ion_LIBRARIES stator_imports)
 set(fuzz_event_pattern_LIBRARIES stator_consumers)
 set(fuzz_log_segment_LIBRARIES stator_storage)
 set(fuzz_damaged_store_LIBRARIES stator_storage)
+set(fuzz_leveldb_manifest_LIBRARIES stator_storage)
 set(fuzz_manifest_LIBRARIES stator_archive)
 set(fuzz_policy_LIBRARIES stator_api)
 set(fuzz_schedule_LIBRARIES stator_api)

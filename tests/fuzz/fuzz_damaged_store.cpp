@@ -1,5 +1,5 @@
-// Fuzz target: bytes as a file of a change log, as a MANIFEST, as an edit of one, as saved graphs, and as a table that is
-// salvaged. Goal: each is refused or read, and an intact entry of a change log is found behind any bytes.
+// Fuzz target: bytes as a file of a change log, as saved graphs, and as a table that is salvaged.
+// Goal: each is refused or read, and an intact entry of a change log is found behind any bytes.
 #include "leveldb/iterator.h"
 #include "leveldb/options.h"
 #include "leveldb/table.h"
@@ -55,11 +55,7 @@ void salvage_fuzzed_table(FileSystem& files, std::string_view input) {
 void read_fuzzed_files(std::string_view input) {
   const auto files = memory_file_system();
   read_fuzzed_changes(*files, input);
-  ManifestState state;
-  (void)take_manifest_edit(input, state);
   (void)write_durably(*files, "/db/CURRENT", "MANIFEST-000002\n");
-  (void)write_durably(*files, "/db/MANIFEST-000002", std::string(input));
-  (void)read_manifest(*files, "/db");
   salvage_fuzzed_table(*files, input);
   (void)decode_saved_graphs(encode_saved_graphs({}).append(input));
 }

@@ -1,5 +1,5 @@
-"""Makes small stores behave like ones that are far larger than memory: rows soon move to table files, a table is open only while it is
-in use, few blocks are cached (tests/small_buffers), and no file stays in the page cache (cold_disk.py)."""
+"""Makes small stores behave like ones that are far larger than memory: rows soon move to table files, the server's cache of open tables
+keeps evicting them, few blocks are cached (tests/small_buffers), and no file stays in the page cache (cold_disk.py)."""
 
 import pathlib
 

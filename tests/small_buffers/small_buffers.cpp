@@ -1,9 +1,12 @@
 // Preloaded into a server, this shrinks LevelDB's buffers and caches, so that a store of a few megabytes behaves like one that is
-// far larger than memory. No setting could do that, since LevelDB keeps at least 64 tables of each database open.
+// far larger than memory. No setting could do that, since the server keeps at least 500 tables open.
 #include <dlfcn.h>
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <cstdlib>
+#include <memory>
 #include <string>
 
 #include "leveldb/cache.h"
@@ -24,19 +27,42 @@ Function* original_of(Function* replacement) {
   return reinterpret_cast<Function*>(original);
 }
 
+// Makes every second table look larger than any memory, so that the server's own cache of tables evicts all that it has.
+class CrowdedCache final : public leveldb::Cache {
+ public:
+  explicit CrowdedCache(leveldb::Cache* cache) : cache_(cache) {}
+
+  Handle* Insert(const leveldb::Slice& key, void* value, size_t charge, void (*deleter)(const leveldb::Slice&, void*)) override {
+    return cache_->Insert(key, value, ++inserts_ % 2 == 0 ? size_t{1} << 40U : charge, deleter);
+  }
+  Handle* Lookup(const leveldb::Slice& key) override { return cache_->Lookup(key); }
+  void Release(Handle* handle) override { cache_->Release(handle); }
+  void* Value(Handle* handle) override { return cache_->Value(handle); }
+  void Erase(const leveldb::Slice& key) override { cache_->Erase(key); }
+  uint64_t NewId() override { return cache_->NewId(); }
+  [[nodiscard]] size_t TotalCharge() const override { return cache_->TotalCharge(); }
+
+ private:
+  const std::unique_ptr<leveldb::Cache> cache_;
+  std::atomic<uint64_t> inserts_{0};
+};
+
+// For the database that this thread is opening.
+thread_local std::unique_ptr<leveldb::Cache> t_table_cache;
+
 }  // namespace
 
-// The capacity of a block cache is in bytes, and that of a table cache is a much smaller number of files. With a capacity of 0, a
-// table is open only while it is in use.
+// The capacity of a block cache is in bytes, and that of a table cache is a much smaller number of files.
 leveldb::Cache* leveldb::NewLRUCache(size_t capacity) {
-  return original_of(&NewLRUCache)(capacity >= kBlockCacheBytes ? kBlockCacheBytes : 0);
+  if (capacity >= kBlockCacheBytes) return original_of(&NewLRUCache)(kBlockCacheBytes);
+  return t_table_cache ? t_table_cache.release() : original_of(&NewLRUCache)(0);
 }
 
 leveldb::Status leveldb::DB::Open(const Options& options, const std::string& name, DB** dbptr) {
   Options small = options;
   small.write_buffer_size = kWriteBufferBytes;
-  // The server returns its own cache of tables from the next call (storage/engine/table_cache.h), and passes later calls on to
-  // here.
-  delete NewLRUCache(0);
+  // The server returns its own cache of tables from the next call (storage/engine/internals/table_cache.h), and passes later
+  // calls on to here.
+  t_table_cache = std::make_unique<CrowdedCache>(NewLRUCache(0));
   return original_of(&Open)(small, name, dbptr);
 }

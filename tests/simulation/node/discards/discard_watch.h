@@ -1,5 +1,5 @@
-// DiscardWatch: a view of a host's disk that notices discarded table files (storage/engine/table_discard.h). Those are the only
-// large ones that a compaction deletes without having read them, provided that the store has no block cache.
+// DiscardWatch: a view of a host's disk that notices discarded table files (storage/engine/internals/table_discard.h). Those are
+// the only large ones that a compaction deletes without having read them, provided that the store has no block cache.
 #pragma once
 
 #include <cstdint>

@@ -2,8 +2,8 @@
 #include <random>
 
 #include "storage/engine/buffer_sizes.h"
+#include "storage/engine/internals/table_cache.h"
 #include "storage/engine/key_layout.h"
-#include "storage/engine/table_cache.h"
 #include "tests/unit/storage/fixtures.h"
 
 namespace stator::storage {
@@ -26,29 +26,49 @@ TEST(TableSizes, FilesGrowWithTheStripeUpToItsWriteBuffer) {
   EXPECT_EQ(table_file_bytes_for(2 * kMebibyte, 100 * kGibibyte), 2 * kMebibyte);
 }
 
-// Returns the memory of the open tables of 8 MB, which were written while `memory` was available for them.
-uint64_t open_table_bytes_after_writing_with(uint64_t memory) {
-  FaultyFileSystem files;
-  EXPECT_TRUE(files.CreateDir("/items").ok());
-  const EngineOptions options{.write_buffer_bytes = kMebibyte / 2, .open_table_bytes = memory, .compress = false};
-  const auto engine = std::move(StripedEngine::open(files, "/items", options, {.count = 2}).value());
-  std::vector<std::string> keys(8000);
-  std::mt19937_64 random(1);
-  for (std::string& key : keys) {
-    key = row_key(SpaceId(1), RowKind::kItem, std::to_string(random()));
-    StripedBatch batch(engine->stripes());
-    batch.put(key, std::string(1000, 'x'));
-    EXPECT_TRUE(engine->write(batch).ok());
+class GrowingStore : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_TRUE(files_.CreateDir("/items").ok()); }
+  void reopen(uint64_t own_memory, uint64_t borrowed_memory) {
+    engine_.reset();
+    const EngineOptions options{.open_table_bytes = own_memory, .borrowed_table_bytes = borrowed_memory, .compress = false};
+    engine_ = std::move(StripedEngine::open(files_, "/items", options, {.count = 2}).value());
   }
-  EXPECT_TRUE(engine->flush().ok());
-  engine->run_background();
-  engine->table_cache().set_borrowed_bytes(kGibibyte);
-  for (const std::string& key : keys) EXPECT_EQ(engine->get(key).value(), std::string(1000, 'x'));
-  return engine->table_cache().bytes();
+  // Writes 8 MB, and returns the memory that their tables take once they are open.
+  uint64_t write_tables() {
+    engine_->table_cache().set_borrowed_bytes(kGibibyte);
+    const uint64_t before = engine_->table_cache().bytes();
+    StripedBatch batch(engine_->stripes());
+    for (int row = 0; row < 8000; ++row) {
+      std::string key;
+      append_u64_be(key, random_());
+      batch.put(row_key(SpaceId(1), RowKind::kItem, key), std::string(1000, 'x'));
+    }
+    EXPECT_TRUE(engine_->write(batch).ok() && engine_->flush().ok());
+    return engine_->table_cache().bytes() - before;
+  }
+
+  FaultyFileSystem files_;
+  std::unique_ptr<StripedEngine> engine_;
+  std::mt19937_64 random_{1};
+};
+
+TEST_F(GrowingStore, AsksForARestartAndThenWritesLargerBlocks) {
+  reopen(1024, 0);
+  EXPECT_FALSE(engine_->would_choose_larger_blocks());
+  const uint64_t with_small_blocks = write_tables();
+  EXPECT_TRUE(engine_->would_choose_larger_blocks());
+  reopen(1024, 0);
+  EXPECT_FALSE(engine_->would_choose_larger_blocks());
+  EXPECT_LT(write_tables(), with_small_blocks * 3 / 4);
 }
 
-TEST(TableSizes, AnOpenStoreWritesLargerBlocksWhenItOutgrowsItsMemory) {
-  EXPECT_LT(open_table_bytes_after_writing_with(1024), open_table_bytes_after_writing_with(kGibibyte) * 3 / 4);
+TEST_F(GrowingStore, CountsTheMemoryThatItWillBorrow) {
+  reopen(1024, kGibibyte);
+  write_tables();
+  EXPECT_FALSE(engine_->would_choose_larger_blocks());
+  reopen(1024, kGibibyte);
+  EXPECT_EQ(engine_->stripe(1).block_bytes(), 4096U);
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 
 #include <thread>
 
-#include "storage/engine/counting_comparator.h"
+#include "storage/engine/internals/counting_comparator.h"
 #include "tests/unit/storage/fixtures.h"
 
 namespace stator::storage {

@@ -7,8 +7,8 @@
 #include <random>
 #include <thread>
 
-#include "storage/engine/counting_comparator.h"
 #include "storage/engine/empty_ranges.h"
+#include "storage/engine/internals/counting_comparator.h"
 #include "storage/engine/scan_waste.h"
 #include "storage/items/compactor.h"
 #include "storage/items/record_iterator.h"
@@ -145,6 +145,19 @@ TEST_F(DeadEntriesTest, AFewOldVersionsWithinABlockAreCompactedAwayToo) {
 TEST_F(DeadEntriesTest, SoAreTheVersionsOfTheLastRowOfAStripe) {
   for (int version = 0; version < 2000; ++version) write('a', 0, 1, "v");
   EXPECT_TRUE(becomes_cheap('a', true, 100));
+}
+
+// Damage to a file that reaches beyond them would condemn the replicas that get later spaces.
+TEST_F(DeadEntriesTest, ProbesStayWithinTheSpacesThatExist) {
+  write('a', 0, 100, "v");
+  const std::string next_space = space_prefix(SpaceId(space_.value + 1));
+  for (const std::string& last : {next_space, std::string(9, '\xff')}) {
+    RangeRewrite rewrite(items_->engine(), stripe(), row_key(space_, RowKind::kItem, "a"), last);
+    while (rewrite.step() == RangeRewrite::Progress::kMore) {
+      const auto tables = items_->engine().stripe(stripe()).tables();
+      for (const Engine::Table& table : tables.value()) ASSERT_LT(table.last, next_space);
+    }
+  }
 }
 
 TEST_F(DeadEntriesTest, ScansBackwardsLeadToACompaction) {

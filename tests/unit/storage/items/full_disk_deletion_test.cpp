@@ -3,7 +3,7 @@
 #include <atomic>
 #include <random>
 
-#include "storage/engine/range_rewrite.h"
+#include "storage/engine/internals/range_rewrite.h"
 #include "storage/items/snapshot_stream.h"
 #include "tests/unit/storage/fixtures.h"
 
@@ -63,6 +63,7 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
       ASSERT_OK(items_->flush());
     }
     full_bytes_ = disk_.used_bytes();
+    live_rows_ = files * 20;
   }
   void put_rows(uint64_t partition, uint64_t rows, size_t row_bytes) {
     ApplyBatch batch{state_of(address(partition + 100, 1), spaces_[partition], 1)};
@@ -95,7 +96,7 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
     items_->engine().change_compaction_demand(-1);
     EXPECT_LT(disk_.used_bytes(), full_bytes_ / 10);
     EXPECT_FALSE(disk_.has_overflowed());
-    EXPECT_EQ(rows_of(0) + rows_of(spaces_.size() - 1), 100);
+    EXPECT_EQ(rows_of(0) + rows_of(spaces_.size() - 1), live_rows_);
   }
 
   MeasuredDisk disk_;
@@ -103,6 +104,7 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
   std::vector<SpaceId> spaces_;
   std::mt19937_64 random_{1};
   uint64_t full_bytes_ = 0;
+  int live_rows_ = 0;
 };
 INSTANTIATE_TEST_SUITE_P(RowSizes, FullDiskDeletion, testing::Values(1'000, 300'000));
 

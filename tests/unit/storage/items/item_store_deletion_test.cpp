@@ -3,7 +3,7 @@
 #include <future>
 #include <thread>
 
-#include "storage/engine/counting_comparator.h"
+#include "storage/engine/internals/counting_comparator.h"
 #include "storage/items/item_store.h"
 #include "tests/unit/storage/fixtures.h"
 

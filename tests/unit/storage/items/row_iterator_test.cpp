@@ -5,7 +5,7 @@
 #include <set>
 
 #include "model/expiry.h"
-#include "storage/engine/counting_comparator.h"
+#include "storage/engine/internals/counting_comparator.h"
 #include "tests/seed.h"
 #include "tests/unit/storage/fixtures.h"
 

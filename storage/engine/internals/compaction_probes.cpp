@@ -1,6 +1,7 @@
 // Covering and reading probes (compaction_probes.h).
-#include "storage/engine/compaction_probes.h"
+#include "storage/engine/internals/compaction_probes.h"
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 
@@ -37,7 +38,19 @@ CompactionProbes::CompactionProbes(StripedEngine& engine) : engine_(engine), non
 
 std::string CompactionProbes::key_near(const std::string& key, char last) const { return key + nonce_ + last; }
 
+// A probe becomes the last key of a table file. If that file is damaged, all keys up to its last one may count as lost, and so
+// would the replicas that get those spaces later (lost_rows.h).
+bool CompactionProbes::keep_within_spaces() {
+  const auto next_space = engine_.get(next_space_key());
+  if (!next_space) return false;
+  const bool has_spaces = *next_space && (*next_space)->size() == sizeof(uint64_t);
+  const std::string last_key = space_prefix(SpaceId(has_spaces ? read_u64_be((*next_space)->data()) - 1 : 0)) + '\xff';
+  for (Piece& piece : pieces_) piece.keys = {std::min(piece.keys.from, last_key), std::min(piece.keys.to, last_key)};
+  return true;
+}
+
 bool CompactionProbes::cover(StripeRange stripes) {
+  if (!keep_within_spaces()) return false;
   StripedBatch batch(engine_.stripes());
   for (const Piece& piece : pieces_) {
     for (const std::string* end : {&piece.keys.from, &piece.keys.to}) {

@@ -1,5 +1,5 @@
 // The comparator and its counts (counting_comparator.h).
-#include "storage/engine/counting_comparator.h"
+#include "storage/engine/internals/counting_comparator.h"
 
 #include <string>
 

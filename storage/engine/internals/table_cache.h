@@ -29,6 +29,8 @@ class TableCache {
   // Sets how much memory the cache may use in addition to its own. Tables are closed at once if it has to shrink.
   void set_borrowed_bytes(uint64_t bytes);
 
+  // How many open databases use this cache. One that has been opened here and is not counted has a cache of its own.
+  [[nodiscard]] size_t databases() const { return databases_; }
   [[nodiscard]] uint64_t bytes() const { return bytes_; }
   [[nodiscard]] uint64_t bytes_max() const { return bytes_max_; }
   [[nodiscard]] size_t tables() const { return tables_; }
@@ -57,6 +59,7 @@ class TableCache {
   std::atomic<uint64_t> bytes_max_;
   std::atomic<uint64_t> bytes_{0};
   std::atomic<size_t> tables_{0};
+  std::atomic<size_t> databases_{0};
   std::atomic<size_t> next_to_shrink_{0};
   std::array<Shard, 16> shards_;
 };

@@ -1,5 +1,5 @@
 // The steps of a pass: survey, discard, probe (table_discard.h).
-#include "storage/engine/table_discard.h"
+#include "storage/engine/internals/table_discard.h"
 
 #include <algorithm>
 #include <utility>

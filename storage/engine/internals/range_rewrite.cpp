@@ -1,5 +1,5 @@
 // The steps of a rewrite: flush, divide, cover, probe (range_rewrite.h).
-#include "storage/engine/range_rewrite.h"
+#include "storage/engine/internals/range_rewrite.h"
 
 #include <algorithm>
 #include <iterator>

@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-#include "storage/engine/compaction_probes.h"
+#include "storage/engine/internals/compaction_probes.h"
 #include "storage/engine/internals/discarded_blocks.h"
 #include "storage/engine/striped_engine.h"
 

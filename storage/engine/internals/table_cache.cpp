@@ -1,5 +1,5 @@
 // The cache of open tables, and the function through which LevelDB gets it (table_cache.h).
-#include "storage/engine/table_cache.h"
+#include "storage/engine/internals/table_cache.h"
 
 #include <dlfcn.h>
 
@@ -43,12 +43,15 @@ struct TableCache::Entry : leveldb::Cache::Handle {
 // The cache as one database sees it.
 class TableCache::View final : public leveldb::Cache {
  public:
-  explicit View(TableCache& cache) : cache_(cache) {}
-  ~View() override { cache_.erase_all_of(this); }
+  explicit View(TableCache& cache) : cache_(cache) { ++cache_.databases_; }
+  ~View() override {
+    cache_.erase_all_of(this);
+    --cache_.databases_;
+  }
 
   // LevelDB inserts a table right after it has opened it, on the same thread.
-  Handle* Insert(const leveldb::Slice& key, void* value, size_t /*charge*/, Entry::Deleter deleter) override {
-    auto* entry = new Entry(key_of(key), value, deleter, kOpenTableOverhead + take_bytes_of_opened_table());
+  Handle* Insert(const leveldb::Slice& key, void* value, size_t charge, Entry::Deleter deleter) override {
+    auto* entry = new Entry(key_of(key), value, deleter, charge + kOpenTableOverhead + take_bytes_of_opened_table());
     cache_.insert(entry);
     return entry;
   }

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/engine/compaction_probes.h"
+#include "storage/engine/internals/compaction_probes.h"
 #include "storage/engine/striped_engine.h"
 
 namespace stator::storage {

@@ -33,12 +33,13 @@ class CompactionProbes {
 
   void add(Piece piece) { pieces_.push_back(std::move(piece)); }
   bool empty() const { return pieces_.empty(); }
-  // Deletes the keys beside all probes, which are in `stripes`. Call it between add() and probe(). False: a write has failed.
+  // Deletes the keys beside all probes, which are in `stripes`. Call it between add() and probe(). False: the engine has failed.
   bool cover(StripeRange stripes);
   // Probes the last piece once, and removes it if it is finished. False: a read has failed.
   bool probe();
 
  private:
+  bool keep_within_spaces();
   std::string key_near(const std::string& key, char last) const;
 
   StripedEngine& engine_;

@@ -1,5 +1,5 @@
 // Goal: LevelDB keeps its tables in the shared cache, which counts their memory and follows its limit in both directions.
-#include "storage/engine/table_cache.h"
+#include "storage/engine/internals/table_cache.h"
 
 #include <atomic>
 #include <thread>
@@ -56,6 +56,15 @@ TEST_F(TableCacheTest, KeepsAsManyTablesAsItsMemoryHolds) {
   EXPECT_NEAR(cache.tables(), kTables / 2, 2);
   engine_.reset();
   EXPECT_EQ(cache.bytes(), 0U);
+}
+
+TEST_F(TableCacheTest, KnowsWhetherLevelDbHasAcceptedIt) {
+  TableCache cache(kPlenty, kTables);
+  cache.open_database([] {});  // Like a static LevelDB, this does not call the server's NewLRUCache().
+  EXPECT_EQ(cache.databases(), 0U);
+  open(cache);
+  EXPECT_EQ(cache.databases(), 1U);
+  engine_.reset();
 }
 
 TEST_F(TableCacheTest, KeepsNoMoreTablesThanItHasDescriptors) {
