@@ -33,15 +33,11 @@ void CompactionScheduler::change_demand(int change) {
   changed_.notify_all();
 }
 
-void CompactionScheduler::change_hold(int change) {
-  const os::MutexLock lock(mutex_);
-  holds_ += change;
-  changed_.notify_all();
-}
-
 bool CompactionScheduler::is_due(size_t database, Clock::time_point now) const {
-  if (holds_ > 0 && databases_[database].need.level0_files < kLevel0FilesStopping) return false;
-  return databases_[database].need.over_size || demand_ > 0 || (!optional_running_ && now >= next_optional_);
+  const CompactionNeed& need = databases_[database].need;
+  if (demand_ > 0) return true;
+  if (need.lacks_room && need.level0_files < kLevel0FilesStopping) return false;
+  return need.over_size || (!optional_running_ && now >= next_optional_);
 }
 
 bool CompactionScheduler::is_next(size_t database, Clock::time_point now) const {
@@ -103,12 +99,21 @@ void CompactionScheduler::run_in_turn(const std::function<void()>& flush) {
   changed_.notify_all();
 }
 
+// Returns false once the room on the disk has to be checked again.
+bool CompactionScheduler::await_turn(size_t database, os::MutexLock& lock) {
+  const Clock::time_point next_check = Clock::now() + limits_.room_check_interval;
+  for (auto now = Clock::now(); now < next_check; now = Clock::now()) {
+    if (is_urgent(database) || is_next(database, now)) return true;
+    changed_.wait_until(lock, now < next_optional_ ? std::min(next_optional_, next_check) : next_check);
+  }
+  return is_urgent(database);
+}
+
 void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& work) {
   os::MutexLock lock(mutex_);
   Database& self = databases_[database];
-  const auto is_urgent = [&]() REQUIRES(mutex_) { return stopped_ || self.urgency > 0; };
-  changed_.wait(lock, [&]() REQUIRES(mutex_) { return is_urgent() || need_of_; });
-  if (!is_urgent()) {
+  changed_.wait(lock, [&]() REQUIRES(mutex_) { return is_urgent(database) || need_of_; });
+  for (bool may_start = is_urgent(database); !may_start; may_start = await_turn(database, lock)) {
     // Without the lock, since LevelDB holds its own when urgency changes. Only this thread changes the sizes of its levels.
     ++asking_;
     const auto need_of = need_of_;
@@ -117,19 +122,12 @@ void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& 
     lock.lock();
     --asking_;
     self.need = need;
-    waiting_.push_back(database);
-    for (auto now = Clock::now(); !is_urgent() && !is_next(database, now); now = Clock::now()) {
-      if (now < next_optional_) {
-        changed_.wait_until(lock, Clock::time_point(next_optional_));
-      } else {
-        changed_.wait(lock);
-      }
-    }
-    std::erase(waiting_, database);
+    if (std::ranges::find(waiting_, database) == waiting_.end()) waiting_.push_back(database);
     changed_.notify_all();
   }
+  if (std::erase(waiting_, database) != 0) changed_.notify_all();
 
-  const bool counted = !is_urgent();
+  const bool counted = !is_urgent(database);
   const bool optional = counted && !self.need.over_size && demand_ == 0;
   self.is_extra = counted && running_ - flushes_ >= limits_.concurrent;
   running_ += counted ? 1 : 0;

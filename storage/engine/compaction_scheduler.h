@@ -8,6 +8,9 @@
 //     item is such a search, so these optional compactions would rewrite the store without end. LevelDB has no option against
 //     them. Here they are held to a rate, and left out while writers fill one memory table after the other. So are those of
 //     levels that are over LevelDB's size, but not over ours (compaction_need.h).
+//
+// A compaction cannot be abandoned, and one that has filled the disk keeps everything else from freeing space. So none starts
+// without room, unless LevelDB stops writers for it, or it is in demand. Whoever demands one has checked what it will drop.
 #pragma once
 
 #include <chrono>
@@ -34,12 +37,14 @@ struct CompactionNeed {
   int level0_files = 0;
   // A compaction waits for the disk for a third of its time, so one more may run while writers are slowed down.
   bool may_take_extra_place = false;
+  bool lacks_room = false;  // on the disk
 };
 
 struct CompactionLimits {
   size_t concurrent = 1;
   uint64_t optional_bytes_per_second = 4 * 1024 * 1024;  // that they write, in all databases together
   std::chrono::seconds optional_postponement{10};
+  std::chrono::milliseconds room_check_interval{1'000};
 };
 
 // Thread-safe. Databases are numbered from 0, and each has one background thread.
@@ -64,10 +69,8 @@ class CompactionScheduler {
   void spread_writes_until(std::chrono::steady_clock::time_point end);
   // Counts the reasons for which the database's work starts at once.
   void change_urgency(size_t database, int change);
-  // Counts the reasons for which optional compactions are not held to their rate.
+  // Counts the reasons for which compactions are held neither to their rate nor to the room on the disk.
   void change_demand(int change);
-  // Counts the reasons for which no compaction starts, unless LevelDB has stopped writers for it.
-  void change_hold(int change);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -77,6 +80,8 @@ class CompactionScheduler {
     bool compacting = false;  // with work that was not urgent
     bool is_extra = false;    // its compaction runs beyond CompactionLimits::concurrent
   };
+  bool is_urgent(size_t database) const REQUIRES(mutex_) { return stopped_ || databases_[database].urgency > 0; }
+  bool await_turn(size_t database, os::MutexLock& lock) REQUIRES(mutex_);
   bool is_due(size_t database, Clock::time_point now) const REQUIRES(mutex_);
   bool is_next(size_t database, Clock::time_point now) const REQUIRES(mutex_);
 
@@ -91,7 +96,6 @@ class CompactionScheduler {
   size_t claims_ GUARDED_BY(mutex_) = 0;           // threads that wait for a place in run_in_turn()
   size_t flushes_ GUARDED_BY(mutex_) = 0;          // those that have one; running_ includes them
   int demand_ GUARDED_BY(mutex_) = 0;
-  int holds_ GUARDED_BY(mutex_) = 0;
   bool optional_running_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;
   Clock::time_point next_optional_ GUARDED_BY(mutex_);

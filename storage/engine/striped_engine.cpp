@@ -66,8 +66,6 @@ Result<void> StripedEngine::sync() {
   });
 }
 
-void StripedEngine::postpone_optional_compactions() { scheduler_->postpone_optional(); }
-
 void StripedEngine::spread_table_writes_until(std::chrono::steady_clock::time_point end) { scheduler_->spread_writes_until(end); }
 
 uint64_t StripedEngine::spare_bytes(const std::function<uint64_t(size_t)>& dead_bytes) const {
@@ -85,10 +83,12 @@ uint64_t StripedEngine::spare_bytes(const std::function<uint64_t(size_t)>& dead_
 CompactionNeed StripedEngine::prepare_compaction(size_t stripe) const {
   const Engine& engine = *engines_[stripe];
   // A store in memory has a single stripe, and no room for more dead entries.
-  if (stripes() == 1) return {engine.is_over_size(), engine.level0_files()};
-  CompactionNeed need = compaction_need_of(engine.levels());
+  CompactionNeed need =
+      stripes() == 1 ? CompactionNeed{engine.is_over_size(), engine.level0_files()} : compaction_need_of(engine.levels());
+  const uint64_t spare = spare_bytes();
+  need.lacks_room = spare == 0;
   // spare_bytes() keeps no room for the extra place, since a nearly full disk can do without it.
-  need.may_take_extra_place = need.level0_files >= kLevel0FilesBehind && spare_bytes() > engine.room_for_compaction(0);
+  need.may_take_extra_place = need.level0_files >= kLevel0FilesBehind && spare > engine.room_for_compaction(0);
   return need;
 }
 
@@ -190,8 +190,6 @@ Result<std::optional<std::string>> StripedEngine::get(std::string_view key, cons
 }
 
 void StripedEngine::change_compaction_demand(int change) { scheduler_->change_demand(change); }
-
-void StripedEngine::change_compaction_hold(int change) { scheduler_->change_hold(change); }
 
 void StripedEngine::run_background() {
   for (Engine* engine : engines_) engine->env().run_background();

@@ -81,8 +81,6 @@ class StripedEngine {
   uint64_t spare_bytes(const std::function<uint64_t(size_t stripe)>& dead_bytes = nullptr) const;
   // Whether the store has grown so much that the next start would give new table files larger blocks.
   bool would_choose_larger_blocks() const;
-  // For some seconds, only levels over their size and rewrites lead to compactions.
-  void postpone_optional_compactions();
   // See CompactionScheduler::spread_writes_until().
   void spread_table_writes_until(std::chrono::steady_clock::time_point end);
   // The following are Engine's, over all stripes.
@@ -106,8 +104,6 @@ class StripedEngine {
 
   // While more calls had +1 than -1, compactions that reads ask for are not held to their rate (compaction_scheduler.h).
   void change_compaction_demand(int change);
-  // See CompactionScheduler::change_hold().
-  void change_compaction_hold(int change);
   // DatabaseEnv's, for all stripes.
   void run_background();
   void release_background();

@@ -119,7 +119,6 @@ void Compactor::tick(Clock::time_point now) {
     items_.engine().spread_table_writes_until(now + 2 * limits_.tick);
   if (items_.engine().failure()) return;
   if (plan_awaits_room_ || items_.has_dropped_rows()) wake();  // the applier does that only once it has deleted them all
-  if (items_.engine().spare_bytes() == 0) items_.engine().postpone_optional_compactions();
   items_.drop_items_of_deleted_tables();
   if (!garbage_rewrite_) plan_garbage(now);
   if (!busy_) repeat_rewrites_for_scans(items_.engine());

@@ -89,6 +89,7 @@ Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
   if (!discard_) begin_discard(queue);
   if (discard_) step_discard();
   auto more = discard_ ? Result<bool>(true) : delete_single_rows(queue, rows_max);
+  if (discard_) awaited_reader_.clear();  // Nothing checks on that reader until the discard has ended.
   waits_.set(SpaceWaits::Work::kDeletion, lacks_room_ ? kWaitsForRoom : awaited_reader_);
   return more;
 }
@@ -157,7 +158,7 @@ Result<bool> ItemStore::delete_some(const DroppedSpace& dropped, size_t rows_max
   if (!found) return Failure(std::move(found.error()));
   const bool more = !step.position.key.empty();
   if (step.bytes == 0 && !more && !resumes && (!dropped.whole || dropped.items_only)) return false;
-  // The markers take room, and may force a flush and a compaction.
+  // The markers take room, and may force a flush.
   lacks_room_ = step.bytes != 0 && engine_->spare_bytes() == 0;
   if (lacks_room_) return true;
 

@@ -83,16 +83,12 @@ TableDiscard::Phase TableDiscard::discard() {
   surveys.reserve(engine_.stripes());
   for (size_t stripe = 0; stripe < engine_.stripes(); ++stripe) surveys.push_back(survey(stripe));
   if (std::ranges::all_of(surveys, [](const StripeSurvey& found) { return found.bytes == 0; })) return Phase::kEnded;
-  // Even a flush has to wait for room, since one more file at level 0 may force a compaction.
+  // Even a flush has to wait for room, since each attempt would add a file to level 0, until that stops writers.
   if (!has_room([&](size_t stripe) { return surveys[stripe].bytes; })) return Phase::kLacksRoom;
   // Stripe 0 says which ranges are in use. Once that is in a table file, neither a crash nor a damaged log can bring them back.
-  // A compaction that this flush forces must not begin before the blocks are discarded.
-  engine_.change_compaction_hold(1);
-  const bool is_durable = has_discarded() || engine_.flush_in_turn({0, 0}).ok();
-  for (size_t stripe = 0; is_durable && stripe < engine_.stripes(); ++stripe) discard_parts(stripe, surveys[stripe]);
-  engine_.change_compaction_hold(-1);
-  if (!is_durable) return Phase::kEnded;
+  if (!has_discarded() && !engine_.flush_in_turn({0, 0})) return Phase::kEnded;
   ++passes_;
+  for (size_t stripe = 0; stripe < engine_.stripes(); ++stripe) discard_parts(stripe, surveys[stripe]);
   if (!has_room()) return Phase::kLacksRoom;
   return probes_.cover({0, engine_.stripes() - 1}) ? Phase::kProbe : Phase::kEnded;
 }

@@ -15,7 +15,8 @@ constexpr uint64_t kHourOfBytes = 3600;  // at the rate of one byte a second
 class CompactionSchedulerTest : public testing::Test {
  protected:
   CompactionSchedulerTest() {
-    scheduler_.start([this](size_t database) { return CompactionNeed{database < kOptional, level0_files_, extra_place_}; });
+    scheduler_.start(
+        [this](size_t database) { return CompactionNeed{database < kOptional, level0_files_, extra_place_, lacks_room_}; });
   }
   std::future<void> submit(size_t database, uint64_t bytes = 0) {
     return std::async(std::launch::async, [this, database, bytes] { scheduler_.run(database, [bytes] { return bytes; }); });
@@ -27,6 +28,7 @@ class CompactionSchedulerTest : public testing::Test {
   static constexpr size_t kOptional = 2;  // the databases below it are over their size
   std::atomic<int> level0_files_ = 0;
   std::atomic<bool> extra_place_ = false;
+  std::atomic<bool> lacks_room_ = false;
   CompactionScheduler scheduler_{
       3, {.concurrent = 1, .optional_bytes_per_second = 1, .optional_postponement = std::chrono::hours(1)}};
 };
@@ -86,14 +88,19 @@ TEST_F(CompactionSchedulerTest, AFlushInTurnAndACompactionWaitForEachOther) {
   next.get();
 }
 
-TEST_F(CompactionSchedulerTest, AHoldDelaysEveryCompactionThatNoWriterWaitsFor) {
-  scheduler_.change_hold(1);
-  std::future<void> held = submit(0);
-  EXPECT_TRUE(is_waiting(held));
-  scheduler_.change_hold(-1);
-  held.get();
+TEST_F(CompactionSchedulerTest, ACompactionWaitsForRoomUnlessItIsInDemandOrStopsWriters) {
+  lacks_room_ = true;
+  std::future<void> waiting = submit(0);
+  EXPECT_TRUE(is_waiting(waiting));
+  scheduler_.change_demand(1);
+  waiting.get();
+  scheduler_.change_demand(-1);
+  waiting = submit(0);
+  EXPECT_TRUE(is_waiting(waiting));
+  lacks_room_ = false;
+  waiting.get();
+  lacks_room_ = true;
   level0_files_ = kLevel0FilesStopping;
-  scheduler_.change_hold(1);
   submit(0).get();
 }
 

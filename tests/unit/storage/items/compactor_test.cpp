@@ -93,7 +93,7 @@ class CompactorTest : public testing::Test {
     }
     Applier applier(*items_);
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-    while (bytes() > full / 4 && std::chrono::steady_clock::now() < deadline) {
+    while ((bytes() > full / 4 || items_->has_dropped_rows()) && std::chrono::steady_clock::now() < deadline) {
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
     EXPECT_LE(bytes(), full / 4);

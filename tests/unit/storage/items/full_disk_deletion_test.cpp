@@ -2,6 +2,7 @@
 // deletion. Deleting a table once copied its rows of level 0, and so filled the disk.
 #include <atomic>
 #include <random>
+#include <thread>
 
 #include "storage/engine/internals/range_rewrite.h"
 #include "storage/items/snapshot_stream.h"
@@ -12,7 +13,8 @@ namespace {
 
 constexpr uint64_t kDiskMib = uint64_t{1} << 20U;
 
-// Its files may exceed the capacity, but it remembers that they did. They are largest just before one is removed.
+// Its files may exceed the capacity, but it remembers that they did. They are largest just before one is removed. Until it has
+// a capacity it reports no free space, so that no compaction disturbs the levels that a test sets up.
 class MeasuredDisk final : public FaultyFileSystem {
  public:
   uint64_t used_bytes() {
@@ -23,10 +25,12 @@ class MeasuredDisk final : public FaultyFileSystem {
     return total;
   }
   void leave_free(uint64_t bytes) { capacity_ = used_bytes() + bytes; }
+  int checks() const { return checks_; }
   bool has_overflowed() { return overflowed_ || used_bytes() > capacity_; }
 
   uint64_t free_bytes(const std::string& /*directory*/) const override {
-    return capacity_ - std::min<uint64_t>(capacity_, self_.used_bytes());
+    ++checks_;
+    return capacity_ == UINT64_MAX ? 0 : capacity_ - std::min<uint64_t>(capacity_, self_.used_bytes());
   }
   leveldb::Status RemoveFile(const std::string& name) override {
     if (used_bytes() > capacity_) overflowed_ = true;
@@ -37,6 +41,7 @@ class MeasuredDisk final : public FaultyFileSystem {
   MeasuredDisk& self_ = *this;  // FaultyFileSystem measures its files only through functions that are not const.
   std::atomic<uint64_t> capacity_{UINT64_MAX};
   std::atomic<bool> overflowed_{false};
+  mutable std::atomic<int> checks_{0};  // of the free space
 };
 
 // The parameter is the size of a row.
@@ -46,24 +51,26 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
 
   void SetUp() override {
     ASSERT_TRUE(disk_.CreateDir("/items").ok());
+    reopen();
+  }
+  void reopen() {
+    items_.reset();
     auto engine = StripedEngine::open(disk_, "/items", {.write_buffer_bytes = 256 * kDiskMib, .compress = false}, {.count = 2});
     ASSERT_OK(engine);
     items_ = std::move(ItemStore::open(std::move(*engine)).value());
   }
-  // Each stripe gets a file in each of the levels 2 and 1, and the others at level 0. Level 1 is then over its size. Every file
+  // Each stripe gets a file in each of the levels 2 and 1, and three at level 0. Level 1 is then over its size. Every file
   // has rows of all partitions, which have a space each, between those of two small partitions that stay.
-  void fill(uint64_t partitions, int files = 5) {
+  void fill(uint64_t partitions) {
     for (uint64_t partition = 0; partition <= partitions + 1; ++partition) spaces_.push_back(items_->allocate_space().value());
-    for (int flush = 0; flush < files; ++flush) {
+    for (int flush = 0; flush < 5; ++flush) {
       put_rows(0, 10, 100);
       put_rows(partitions + 1, 10, 100);
       for (uint64_t partition = 1; partition <= partitions; ++partition)
         put_rows(partition, 2 * kFlushBytes / partitions / GetParam(), GetParam());
-      items_->engine().postpone_optional_compactions();
       ASSERT_OK(items_->flush());
     }
     full_bytes_ = disk_.used_bytes();
-    live_rows_ = files * 20;
   }
   void put_rows(uint64_t partition, uint64_t rows, size_t row_bytes) {
     ApplyBatch batch{state_of(address(partition + 100, 1), spaces_[partition], 1)};
@@ -96,7 +103,7 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
     items_->engine().change_compaction_demand(-1);
     EXPECT_LT(disk_.used_bytes(), full_bytes_ / 10);
     EXPECT_FALSE(disk_.has_overflowed());
-    EXPECT_EQ(rows_of(0) + rows_of(spaces_.size() - 1), live_rows_);
+    EXPECT_EQ(rows_of(0) + rows_of(spaces_.size() - 1), 100);
   }
 
   MeasuredDisk disk_;
@@ -104,7 +111,6 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
   std::vector<SpaceId> spaces_;
   std::mt19937_64 random_{1};
   uint64_t full_bytes_ = 0;
-  int live_rows_ = 0;
 };
 INSTANTIATE_TEST_SUITE_P(RowSizes, FullDiskDeletion, testing::Values(1'000, 300'000));
 
@@ -112,6 +118,17 @@ TEST_P(FullDiskDeletion, ATableOfSeveralPartitionsNeedsNoRoomForItsRows) {
   fill(8);
   disk_.leave_free(5 * kDiskMib);
   for (uint64_t partition = 1; partition <= 8; ++partition) drop(partition);
+  ASSERT_TRUE(delete_all());
+  expect_freed();
+}
+
+// The start writes one more file to level 0, which makes its compaction due before anything is discarded.
+TEST_P(FullDiskDeletion, ARestartCopiesNoDeadRowsEither) {
+  fill(1);
+  disk_.leave_free(5 * kDiskMib);
+  drop(1);
+  reopen();
+  for (const int checks = disk_.checks(); disk_.checks() < checks + 2 && !disk_.has_overflowed();) std::this_thread::yield();
   ASSERT_TRUE(delete_all());
   expect_freed();
 }
@@ -129,7 +146,8 @@ TEST_P(FullDiskDeletion, ADeletionWithoutRoomWritesNoTableAndALaterOneFreesBoth)
 }
 
 TEST_P(FullDiskDeletion, ADiskThatFillsUpHalfwayHoldsUpNoLaterDeletion) {
-  fill(2, 3);  // With more files, a compaction would be running when the disk fills up.
+  fill(2);
+  disk_.leave_free(45 * kDiskMib);
   drop(1);
   ASSERT_TRUE(items_->delete_dropped_rows(500).value());
   disk_.leave_free(5 * kDiskMib);
@@ -141,11 +159,13 @@ TEST_P(FullDiskDeletion, ADiskThatFillsUpHalfwayHoldsUpNoLaterDeletion) {
 
 TEST_P(FullDiskDeletion, ADeletionThatWaitsForAReaderLetsOthersPass) {
   fill(2);
+  disk_.leave_free(45 * kDiskMib);
   const int rows = rows_of(1);
   auto transfer = SnapshotReader::open(*items_, PartitionId(101));
   drop(1);
   drop(2);
   while (items_->empty_spaces().empty()) ASSERT_TRUE(items_->delete_dropped_rows(500).value());
+  ASSERT_TRUE(items_->delete_dropped_rows(500).value());
   EXPECT_EQ(rows_of(1), rows);
   EXPECT_EQ(deletion_waits_for(), "the copy of partition 101");
   EXPECT_TRUE((*transfer)->holds_up_freeing());
@@ -157,6 +177,7 @@ TEST_P(FullDiskDeletion, ADeletionThatWaitsForAReaderLetsOthersPass) {
 
 TEST_P(FullDiskDeletion, ACopyOfAnotherPartitionHoldsUpOnlyRewrites) {
   fill(1);
+  disk_.leave_free(5 * kDiskMib);
   const auto transfer = SnapshotReader::open(*items_, PartitionId(100));
   drop(1);
   ASSERT_TRUE(delete_all());
