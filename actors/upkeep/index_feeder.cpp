@@ -24,9 +24,12 @@ struct FeedOutcome {
 
 namespace {
 
+constexpr size_t kPassedMarksMax = 16 * kUpkeepRows;  // newer ones that a step of a cycle passes over
+
 struct MarksToFeed {
   std::optional<std::string> cursor;  // where they are read from; nothing if `rows` has them already
   std::vector<cluster::MarkRow> rows;
+  raft::Index through = 0;  // with a cursor: the newest entry that the cycle settles
 };
 
 // Marks whose index has received all of their writes are settled; the others are read again in the next cycle. `group_of` has the
@@ -57,17 +60,23 @@ void send_marked_items(const LedPartition& partition, MarksToFeed marks, ReturnT
   if (!state.ok() || state->applied.index < partition.applied) return finish(std::nullopt);
   const model::KeyRange& range = state->applied.range;
   FeedOutcome outcome;
+  size_t passed = 0;
   if (marks.cursor) {
     auto rows =
         items.scan(partition.space, model::RowKind::kDirty, {std::max(*marks.cursor, range.from), range.to}, {}, &snapshot);
-    for (; rows.valid() && marks.rows.size() < kUpkeepRows; rows.next())
-      marks.rows.push_back({std::string(rows.key()), std::string(rows.value())});
+    for (; rows.valid() && marks.rows.size() < kUpkeepRows && passed < kPassedMarksMax; rows.next()) {
+      if (cluster::belongs_to_cycle(rows.key(), marks.through, marks.rows)) {
+        marks.rows.push_back({std::string(rows.key()), std::string(rows.value())});
+      } else {
+        ++passed;
+      }
+    }
     if (!is_usable_for_upkeep(rows, items)) return finish(std::nullopt);
-    if (rows.valid()) outcome.cursor = marks.rows.back().key + '\0';
+    if (rows.valid()) outcome.cursor = rows.key();
   }
   // Marks of before a split may be the other half's by now, which has them too.
   std::erase_if(marks.rows, [&](const cluster::MarkRow& row) { return !range.contains(row.key); });
-  outcome.found_marks = !marks.rows.empty();
+  outcome.found_marks = !marks.rows.empty() || passed != 0;
 
   auto request = std::make_shared<api::IndexWritesRequest>();
   request->operation = &api::kIndexWrites;
@@ -185,6 +194,7 @@ void IndexFeeder::feed(StepDone done) {
     // The marks that have stalled the feed are only in the rows.
     if (!is_stalled() && recent_.next(clean_through_, kUpkeepRows, cycle_applied_, marks.rows)) marks.cursor.reset();
   }
+  marks.through = cycle_applied_;
   on_reader(*services_.index_memory, send_marked_items, std::move(marks),
             [this, done = std::move(done)](std::optional<FeedOutcome> outcome) {
               outcome ? fed(std::move(*outcome), done) : done(false);

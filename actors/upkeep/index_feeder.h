@@ -1,8 +1,9 @@
 // IndexFeeder: takes the marks of a partition's changed items to its table's global indexes (cluster/items/index_feed.h), and, in
 // a cluster of one, holds answers to writes until the indexes show them.
 //
-// Marks are read in cycles. If an index has no room for some entries, their marks stay for later cycles, and the feed is
-// *stalled* until one succeeds. Meanwhile new marks are offered once ahead of the cycle, so that deletions do not wait for it.
+// Marks are read in cycles, each of which takes those that existed when it began. If an index has no room for some entries, their
+// marks stay for later cycles, and the feed is *stalled* until one succeeds. Meanwhile new marks are offered once ahead of the
+// cycle, so that deletions do not wait for it.
 #pragma once
 
 #include <chrono>

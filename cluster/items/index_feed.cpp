@@ -42,6 +42,13 @@ std::vector<MarkGroup> group_marks(const std::vector<MarkRow>& rows) {
   return groups;
 }
 
+bool belongs_to_cycle(std::string_view key, uint64_t through, const std::vector<MarkRow>& taken) {
+  const auto mark = decode_mark_key(key);
+  if (!mark || mark->version.index <= through) return true;
+  const auto last = taken.empty() ? std::nullopt : decode_mark_key(taken.back().key);
+  return last && last->item_key == mark->item_key && last->index == mark->index;
+}
+
 std::vector<api::RequestPtr> index_writes(const model::Table& table, const MarkGroup& group,
                                           const api::StoredItemPtr& item, model::Stamp now) {
   std::vector<api::RequestPtr> writes;

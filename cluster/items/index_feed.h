@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/answer.h"
@@ -30,6 +31,11 @@ struct MarkRow {
   std::string value;
 };
 std::vector<MarkGroup> group_marks(const std::vector<MarkRow>& rows);
+
+// Whether a cycle that settles the log up to the entry `through` takes the mark at `key`, after its present step has `taken`
+// others. Newer marks are left to the next cycle, because a cycle that followed them might never end. They are taken only
+// together with an older mark of their item and index, whose message covers them too.
+bool belongs_to_cycle(std::string_view key, uint64_t through, const std::vector<MarkRow>& taken);
 
 // What the index is told of the group: api::IndexWriteRequests, none where the table has no such index (any more). `item` is
 // the item as applied, at least as new as the marks; null: there is none.

@@ -59,6 +59,16 @@ TEST(IndexMarks, KeysComeBackAndSortByVersion) {
   EXPECT_FALSE(decode_mark_key("short"));
 }
 
+// A cycle that followed ascending keys, or the marks of one hot item, never ended, so a new index never became active.
+TEST(IndexFeed, ACycleTakesNewerMarksOnlyTogetherWithAnOlderOneOfTheirItem) {
+  EXPECT_TRUE(belongs_to_cycle(mark("a", 10).key, 10, {}));
+  EXPECT_TRUE(belongs_to_cycle(mark("a", 0).key, 10, {mark("b", 9)}));
+  EXPECT_FALSE(belongs_to_cycle(mark("a", 11).key, 10, {}));
+  EXPECT_FALSE(belongs_to_cycle(mark("a", 11).key, 10, {mark("b", 9)}));
+  EXPECT_TRUE(belongs_to_cycle(mark("a", 11).key, 10, {mark("b", 9), mark("a", 9)}));
+  EXPECT_FALSE(belongs_to_cycle(encode_mark_key({key_of("a"), 2, {11, 0}}), 10, {mark("a", 9)}));
+}
+
 TEST(IndexFeed, MarksOfOneItemBecomeOneGroup) {
   const auto groups = group_marks({mark("a", 3), mark("a", 5, "x"), mark("a", 7, "x"), mark("b", 4, "y")});
   ASSERT_EQ(groups.size(), 2u);
