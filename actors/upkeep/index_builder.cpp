@@ -20,16 +20,20 @@ namespace stator::actors {
 struct BuildPiece {
   BuildTarget target;
   os::WorkUnits units_max = 0;
+  os::WorkUnits allowance = 0;  // its first items are taken from this, and do not count in `units`
   cluster::BuildPlace from = {};
   cluster::BuildPlace to = {};
   std::vector<model::RowWrite> rows = {};
   os::WorkUnits units = 0;
+  os::WorkUnits allowance_used = 0;
 };
 
 namespace {
 
+// This limits the entries or rows that a piece makes, not the items that it reads. The feed's smaller steps are limited in the
+// same way, so a build can outrun any inserts that the feed can follow.
 constexpr size_t kBuildPieceBytesMax = 2 * kUpkeepBytes;
-constexpr size_t kBuildExpiryRowsMax = 1024;  // they go into one log entry
+constexpr size_t kBuildRowOverheadBytes = 64;
 
 // Reads on behind `piece.from`, within the partition's range. Appends what the index is to be told to `entries`, and what is to
 // be written here to the piece. False where that failed.
@@ -42,29 +46,29 @@ bool read_for_build(const LedPartition& partition, const model::KeyRange& range,
   const std::string from = place.cursor.empty() ? range.from : place.cursor + '\0';
   auto items = partition.services.items.scan(partition.space, model::RowKind::kItem, {from, range.to}, {.fill_cache = false});
   size_t bytes = 0;
-  const auto has_room = [&] {
-    return piece.units < piece.units_max && bytes < kBuildPieceBytesMax && piece.rows.size() < kBuildExpiryRowsMax;
-  };
-  for (; items.valid() && has_room(); items.next()) {
+  for (; items.valid() && bytes < kBuildPieceBytesMax; items.next()) {
+    const bool is_free = piece.allowance_used < piece.allowance;
+    if (!is_free && piece.units >= piece.units_max) break;
+    const auto pay = [&](os::WorkUnits units) { piece.units += is_free ? 0 : units; };
     place.cursor = items.key();
-    bytes += items.value().size();
-    piece.units += os::units_to_read(1, items.value().size());
+    pay(os::units_to_read(1, items.value().size()));
     auto item = decode_item(place.cursor, items.value());
     if (!item.ok()) return false;
+    if (is_free) piece.allowance_used += os::units_to_read(1, *item ? (*item)->size_bytes : 0);
     if (!*item) continue;
     ++place.read;
     if (index == nullptr) {
       if (const auto expiry = model::expiry_seconds(partition.table->time_to_live, (*item)->item)) {
         piece.rows.push_back({model::RowKind::kTtl, model::encode_expiry_key(*expiry, place.cursor), std::string()});
-        piece.units += os::units_to_write(1, place.cursor.size());
+        bytes += piece.rows.back().key.size() + kBuildRowOverheadBytes;
+        pay(os::units_to_write(1, place.cursor.size()));
       }
       continue;
     }
     if (auto entry = model::index_entry(*partition.table, *index, (*item)->item)) {
-      // A vector that is packed in its item takes more room in the entry of a secondary index.
       const size_t entry_bytes = model::item_payload_bytes(entry->item);
-      bytes += std::max(entry_bytes, items.value().size()) - items.value().size();
-      piece.units += os::units_to_write(1, entry_bytes);
+      bytes += entry->key.size() + entry_bytes + kBuildRowOverheadBytes;
+      pay(os::units_to_write(1, entry_bytes));
       entries.add({std::move(entry->key), std::make_shared<const model::Item>(std::move(entry->item)), (*item)->version});
     } else if (model::check_index_keys(only, (*item)->item)) {
       ++place.skipped;
@@ -103,11 +107,19 @@ void IndexBuilder::begin() {
   build_written_ = partition_.applied;
   built_.clear();
   builds_.clear();
+  allowance_.reset(growth());
 }
+
+void IndexBuilder::observe() { unbuilt() ? allowance_.follow(growth()) : allowance_.reset(growth()); }
 
 // Whether group 0 waits for this partition's part of the index.
 bool IndexBuilder::is_unreported(const model::GlobalIndex& index) const {
   return index.backfilling && std::ranges::find(index.built, partition_.id) == index.built.end();
+}
+
+bool IndexBuilder::has_read_all(uint16_t number) const {
+  const auto build = builds_.find(number);
+  return build != builds_.end() && build->second.done;
 }
 
 std::optional<BuildTarget> IndexBuilder::unbuilt() const {
@@ -115,22 +127,23 @@ std::optional<BuildTarget> IndexBuilder::unbuilt() const {
   if (table.index_of) return std::nullopt;                            // an index's own table names the index too
   if (partition_.applied < partition_.captured) return std::nullopt;  // an item may still come that nobody marks
   for (const model::GlobalIndex& index : table.global_indexes) {
-    if (is_unreported(index) && !built_.contains({index.number}) && !api::awaits_items(table)) return BuildTarget{index.number};
+    if (!is_unreported(index) || built_.contains({index.number}) || api::awaits_items(table)) continue;
+    // An index that only waits for the feed lets the other builds pass.
+    if (!has_read_all(index.number) || feeder_.has_settled(build_written_)) return BuildTarget{index.number};
   }
   const BuildTarget expiry{0, table.time_to_live.changed.micros};
   return table.time_to_live.enabled && !built_.contains(expiry) ? std::optional(expiry) : std::nullopt;
 }
 
-bool IndexBuilder::has_budget() {
-  return pacer_.try_start(leader_.bind([] {}));
+bool IndexBuilder::may_start() {
+  return allowance_.covers_a_piece() || pacer_.try_start(leader_.bind([] {}));
 }
 
 // Of an index whose items of before are still being read nobody expects to see what was written.
 bool IndexBuilder::shows_writes() const {
   return !partition_.table->index_of && std::ranges::any_of(partition_.table->global_indexes, [&](const auto& index) {
     if (index.status == model::TableStatus::kDeleting) return false;
-    const auto build = builds_.find(index.number);
-    return !index.backfilling || (build != builds_.end() && build->second.done);
+    return !index.backfilling || has_read_all(index.number);
   });
 }
 
@@ -152,7 +165,8 @@ uint64_t IndexBuilder::remaining() const {
 
 void IndexBuilder::build(StepDone done) {
   os::MemoryQueue& memory = *services_.index_memory;
-  on_reader(memory, send_build_piece, {*unbuilt(), pacer_.piece()},
+  const os::WorkUnits units_max = pacer_.pause().count() == 0 ? pacer_.piece() : 0;
+  on_reader(memory, send_build_piece, {*unbuilt(), units_max, allowance_.left()},
             [this, done = std::move(done)](std::optional<BuildPiece> piece) {
               if (!piece) return done(false);
               if (piece->from.done) return done(finish(piece->target, piece->from));
@@ -164,6 +178,7 @@ void IndexBuilder::build(StepDone done) {
 void IndexBuilder::store_place(BuildPiece piece, const StepDone& done) {
   const uint16_t number = piece.target.number;
   pacer_.spend(piece.units);
+  allowance_.spend(piece.allowance_used);
   std::vector<model::RowWrite> rows = std::exchange(piece.rows, {});
   rows.push_back(
       {model::RowKind::kBuild, cluster::build_key(number), cluster::encode_build_place(piece.target.generation, piece.to)});
@@ -191,7 +206,7 @@ bool IndexBuilder::finish(BuildTarget target, const cluster::BuildPlace& place) 
   const uint16_t number = target.number;
   // Until now no answer has waited for this index: what was written meanwhile has to be in it too.
   if (number != 0 && !std::exchange(builds_[number], place).done) build_written_ = feeder_.mark_applied();
-  if (!feeder_.has_settled(build_written_)) return true;
+  if (number != 0 && !feeder_.has_settled(build_written_)) return true;
   // Group 0 would take the report of one half for both.
   if (number != 0 && partition_.split_unrecorded) return false;
   built_.insert(target);

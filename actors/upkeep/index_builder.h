@@ -1,5 +1,6 @@
 // IndexBuilder: reads the items of before a new index, or of before the time to live, in pieces, and puts them into it. Writes of
-// the same time leave marks; whichever of the two comes last, the entry with the newer version stays.
+// the same time leave marks; whichever of the two comes last, the entry with the newer version stays. Pieces are paid from the
+// node's budget, except for as much as the partition grows meanwhile (cluster/items/build_allowance.h).
 #pragma once
 
 #include <map>
@@ -9,6 +10,7 @@
 
 #include "actors/upkeep/index_feeder.h"
 #include "actors/upkeep/upkeep_task.h"
+#include "cluster/items/build_allowance.h"
 #include "cluster/items/build_place.h"
 
 namespace stator::actors {
@@ -30,20 +32,23 @@ class IndexBuilder : public UpkeepTask {
 
   // The replica serves from now on.
   void begin();
+  void observe();
   // Whether an index of the table can be read, or may be so as soon as what waits is settled.
   bool shows_writes() const;
   // UpkeepPort::build_remaining().
   uint64_t remaining() const;
 
   UpkeepTime due() const { return unbuilt() ? next_try_ : kNeverDue; }
-  // Whether the node's budget allows the next piece. If not, the leader gets a turn as soon as it does.
-  bool has_budget();
+  // Whether the node's budget or the allowance covers the next piece. If not, the leader gets a turn as soon as the budget does.
+  bool may_start();
   // Builds the next piece, or reports that none is left.
   void build(StepDone done);
 
  private:
   bool is_unreported(const model::GlobalIndex& index) const;
+  bool has_read_all(uint16_t number) const;
   std::optional<BuildTarget> unbuilt() const;
+  os::WorkUnits growth() const { return os::units_to_read(machine().added().items, machine().added().bytes); }
   void store_place(BuildPiece piece, const StepDone& done);
   void report_begun(uint16_t number);
   // False if it has to be tried again later.
@@ -51,6 +56,7 @@ class IndexBuilder : public UpkeepTask {
 
   IndexFeeder& feeder_;
   os::Pacer pacer_{services_.background, os::BackgroundClass::kJob};
+  cluster::BuildAllowance allowance_;
   UpkeepTime next_try_ = kDueNow;                   // later if group 0 did not accept that an index is built
   bool reporting_begun_ = false;                    // group 0 has not answered yet that it knows of the first piece
   std::map<uint16_t, cluster::BuildPlace> builds_;  // of indexes, as known here

@@ -78,6 +78,7 @@ void PartitionUpkeep::follow_replica() {
       vector_cache_ = partition_.services.vectors->keep(table, partition_.id, partition_.space);
   }
   feeder_.observe();
+  builder_.observe();
   keeper_.observe();
   roller_.observe();
 }
@@ -127,26 +128,21 @@ void PartitionUpkeep::start_steps(UpkeepTime now, UpkeepTime& next_tick) {
   }
   if (is_free(counting_) && is_due(counter_.due()) && counter_.has_budget())
     counter_.count(begin_step(counting_, "Counting items"));
+  if (is_free(building_) && is_due(builder_.due()) && builder_.may_start())
+    builder_.build(begin_step(building_, "Building an index"));
   if (!is_free(main_)) return;
   if (is_due(splitter_.due())) return splitter_.split(begin_step(main_, "Splitting"));
   if (is_due(roller_.due(now))) return roller_.roll(begin_step(main_, "Closing a shard"));
   constexpr const char* kFeedStep = "Updating a global index";
   if (now < feed_paused_until_ && feeder_.has_new_marks()) return feeder_.offer_new_marks(begin_step(main_, kFeedStep));
-  // The rest take turns, because under steady writes there are always marks.
-  const bool marks = is_due(feeder_.due(now));
-  const bool builds = is_due(std::max(builder_.due(), build_paused_until_));
-  if (builds && (!marks || builds_turn_) && builder_.has_budget()) {
-    builds_turn_ = false;
-    return builder_.build(begin_step(main_, "Building an index", build_paused_until_));
-  }
-  if (marks && is_due(feed_paused_until_)) feeder_.feed(begin_step(main_, kFeedStep, feed_paused_until_));
+  if (is_due(feeder_.due(now)) && is_due(feed_paused_until_)) feeder_.feed(begin_step(main_, kFeedStep, feed_paused_until_));
 }
 
 StepDone PartitionUpkeep::begin_step(Track& track, const char* name, UpkeepTime& paused_until) {
   track.running = true;
   return [this, &track, name, &paused_until](bool ok) {
     track.running = false;
-    if (feeder_.take_cycle_end()) builds_turn_ = sweeps_turn_ = true;
+    if (feeder_.take_cycle_end()) sweeps_turn_ = true;
     if (ok) return;
     port_.failed_step_ = name;
     paused_until = UpkeepClock::now() + kUpkeepPause;

@@ -8,8 +8,8 @@
 //   roll    a shard of the table's stream that has records and is old enough ends, and the next one begins (shard_roller.h)
 //   settle  items that a transaction held for too long are freed, and old records forgotten (transaction_keeper.h)
 //
-// Settling, forgetting, sweeping and counting each have a track of their own, so none of them waits for another task's step or
-// pause. The other tasks take turns on the main track.
+// Settling, forgetting, sweeping, counting and building each have a track of their own, so none of them waits for another task's
+// step or pause. The other tasks take turns on the main track.
 // The lanes of a global table run beside these (lane_sender.h), as does the check that it is empty (empty_check.h).
 //
 // The replica's driver owns this for one term (leader_role.h), and other threads see only its port (upkeep_port.h). A step reads
@@ -79,11 +79,10 @@ class PartitionUpkeep final : public LeaderRole {
   std::unique_ptr<EmptyCheck> empty_check_;
   std::shared_ptr<void> vector_cache_;  // keeps the entries of a vector index in memory
 
-  Track main_, settling_, forgetting_, sweeping_, counting_;
-  // These two fail for as long as an index has no room, which must not hold up the marks of deletions.
-  UpkeepTime feed_paused_until_, build_paused_until_;
-  bool builds_turn_ = false;  // a cycle of marks is over
-  bool sweeps_turn_ = false;  // the same
+  Track main_, settling_, forgetting_, sweeping_, counting_, building_;
+  // The feed fails for as long as an index has no room, which must not hold up the marks of deletions.
+  UpkeepTime feed_paused_until_;
+  bool sweeps_turn_ = false;  // a cycle of marks is over
   bool has_report_ = false;   // in the port
 };
 

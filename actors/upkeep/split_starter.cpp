@@ -9,7 +9,7 @@
 namespace stator::actors {
 namespace {
 
-// Nobody else writes places of builds meanwhile: that is a step of this leader too.
+// A build may get further before the split is logged. The new half then reads those items again, which changes nothing.
 std::optional<cluster::Split> with_build_places(const LedPartition& partition, cluster::Split split) {
   const auto state = partition.services.items.partition_state(partition.id);
   if (!state.ok()) return std::nullopt;

@@ -91,6 +91,8 @@ class ItemMachine final : public StateMachine {
   uint64_t records() const { return activity_.transaction_records; }
   // How many records streams got from what was applied since the start.
   uint64_t changes_shown() const { return activity_.stream_records; }
+  // What writes have added to the partition since it was opened, regardless of what they have removed.
+  const model::TableCounts& added() const { return activity_.added; }
 
  private:
   // On every replica.

@@ -50,6 +50,8 @@ bool ResidentRows::apply_write(const LogHeader& header, WriteBodyView& write, Ap
     add_rows_of(operation, result.rows);
     result.count_delta += operation.count_delta;
     result.bytes_delta += operation.bytes_delta;
+    if (operation.count_delta > 0) ++activity.added.items;
+    if (operation.bytes_delta > 0) activity.added.bytes += static_cast<uint64_t>(operation.bytes_delta);
   }
   for (RowWrite& row : write.rows) {
     if (!apply_row(header, row, result, activity)) return false;

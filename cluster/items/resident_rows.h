@@ -23,6 +23,7 @@ struct AppliedActivity {
   model::Stamp newest_change;  // of the newest entry with a stream record; 0: none
   uint64_t stream_records = 0;
   uint64_t transaction_records = 0;
+  model::TableCounts added;  // new items, and the bytes by which items grew; deletions subtract nothing
 };
 
 class ResidentRows {

@@ -109,6 +109,17 @@ TEST_F(ItemMachineTest, DeltasOfAReplacedItem) {
   EXPECT_EQ(result.bytes_delta, -5);
 }
 
+// A queue keeps its size, and yet a build has to read what is appended to it.
+TEST_F(ItemMachineTest, DeletionsSubtractNothingFromWhatWasAdded) {
+  run(item_command(1, "PutItem", put("a", "1")), 10);
+  run(item_command(2, "PutItem", put("a", "123")), 10);
+  run(item_command(3, "DeleteItem", remove("a", kReturnOld)), 10);
+  run(item_command(4, "PutItem", put("b", "1")), 10);
+  apply(follower, *machine.take_body(), 10);
+  EXPECT_EQ(follower.added().items, 2u);
+  EXPECT_EQ(follower.added().bytes, 4u + 2u + 4u);
+}
+
 TEST_F(ItemMachineTest, TheNewestReadIsTheProposalThatWroteTheRow) {
   Command command = item_command(1, "PutItem", put("a", "1"));
   EXPECT_EQ(machine.newest_read(command), 0u);
