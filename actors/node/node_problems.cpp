@@ -53,16 +53,22 @@ void add_local_problems(const ClusterView& view, const NodeStorage& storage, Pro
     add_about_node(ProblemKind::kClockSkewed, view.self(), " leads nothing: its clock is more than a second off", problems);
 }
 
-void add_space_waits(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
+void add_waiting_work(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
+  const auto add = [&](const std::string& work, std::string_view cause) {
+    const std::string subject = work + " on " + node_subject(view.self().value);
+    problems.push_back(
+        make_problem(ProblemKind::kWorkWaiting, subject, std::string(subject).append(" waits for ").append(cause)));
+  };
   using Work = storage::SpaceWaits::Work;
   const auto begun_before = storage::SpaceWaits::Clock::now() - kWorkWaitingAfter;
   for (const auto& [work, cause] : storage.store->items().waits().since(begun_before)) {
     const char* name = work == Work::kDeletion         ? "the deletion of unused rows"
                        : work == Work::kDroppedRewrite ? "freeing the space of deleted tables and replicas"
                                                        : "freeing the space of deleted items";
-    const std::string subject = name + (" on " + node_subject(view.self().value));
-    problems.push_back(
-        make_problem(ProblemKind::kWorkWaiting, subject, std::string(subject).append(" waits for ").append(cause)));
+    add(name, cause);
+  }
+  for (const WorkWaits::Entry& wait : storage.waits->entries()) {
+    if (std::chrono::milliseconds(steady_millis() - wait.since_ms) >= kWorkWaitingAfter) add(wait.work, wait.cause);
   }
 }
 
@@ -277,7 +283,7 @@ void add_node_problems(const ClusterView& view, const NodeStorage& storage, cons
                        const std::string& stuck_executors, Problems& problems) {
   add_local_problems(view, storage, problems);
   add_impairments(view, stuck_executors, problems);
-  add_space_waits(view, storage, problems);
+  add_waiting_work(view, storage, problems);
   add_lack_of_vector_memory(view, storage, problems);
   add_lack_of_storage_memory(view, storage, problems);
   add_small_blocks(view, storage, problems);

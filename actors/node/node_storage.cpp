@@ -72,7 +72,8 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer,
                                                   storage::DiskWaitLimits{.memory = memory->requests});
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);
-  if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get(), memory->shares.link / 4, background.get());
+  if (replicated_)
+    snapshots = std::make_unique<SnapshotService>(disk.get(), memory->shares.link / 4, background.get(), waits.get());
   return {};
 }
 

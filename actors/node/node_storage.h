@@ -9,6 +9,7 @@
 #include "actors/node/node_options.h"
 #include "actors/node/store_observer.h"
 #include "actors/replica/snapshot_service.h"
+#include "actors/runtime/work_waits.h"
 #include "cluster/wire/init_messages.h"
 #include "os/background_budget.h"
 #include "storage/engine/reader_pool.h"
@@ -62,6 +63,7 @@ class NodeStorage {
   StoreObserver observer;
   const std::shared_ptr<NodeMemory> memory;
   const std::shared_ptr<os::BackgroundBudget> background = std::make_shared<os::BackgroundBudget>();
+  const std::unique_ptr<WorkWaits> waits = std::make_unique<WorkWaits>();
   std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
   storage::FileSystem* files = nullptr;            // the one below the store
   std::unique_ptr<storage::Store> store;

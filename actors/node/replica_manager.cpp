@@ -375,6 +375,7 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   services.lane_memory = parts_.storage.memory->regions;
   services.changes = &parts_.storage.store->changes();
   services.vectors = parts_.storage.vectors.get();
+  services.waits = parts_.storage.waits.get();
   services.trusts_clock = [&context] { return context.trusts_clock(); };
   services.stream_retention_micros = options_.stream_retention_micros;
   services.keeps_stream_records = [&context] { return context.keeps_stream_records(); };

@@ -51,6 +51,7 @@ void ReplicaSnapshots::request(const raft::SnapshotRequest& request) {
     if (request.offset == 0 || request.offset > outgoing->furthest) {
       outgoing->furthest = request.offset;
       outgoing->stalled_ticks = 0;
+      outgoing->wait.reset();
     }
     return read_piece(*outgoing);
   }
@@ -199,6 +200,8 @@ void ReplicaSnapshots::tick(uint32_t count) {
       spdlog::info("partition {}: the snapshot for replica {} is waiting for it after {}", address_.partition.value,
                    outgoing.request.to.value, model::size_with_unit(outgoing.request.offset));
       (void)service_->try_submit([reader = outgoing.reader] { reader->release_files(); });
+      outgoing.wait.emplace(service_->waits())
+          .begin("sending a copy of partition " + std::to_string(address_.partition.value), "its receiver");
     }
     outgoing.aside = outgoing.aside || service_->try_step_aside();
     if (outgoing.stalled_ticks >= kSnapshotGiveUpTicks && outgoing.reader && outgoing.reader->holds_up_freeing())
@@ -295,9 +298,18 @@ void ReplicaSnapshots::stored(uint64_t incoming, const raft::SnapshotChunk& chun
     const std::string why = written.error().text();
     if (std::exchange(refusal_, why) != why)
       spdlog::warn("partition {}: refused a snapshot: {}", address_.partition.value, why);
+    if (written.error().code == storage::ErrorCode::kNoSpace) {
+      refused_offset_ = std::max(refused_offset_, chunk.offset);
+      room_wait_.begin("receiving a copy of partition " + std::to_string(address_.partition.value), "room on the disk");
+    }
     return replica_.snapshot_refused(chunk.stream, wall_clock_micros());
   }
   refusal_.clear();
+  // Each attempt begins with the first piece, so the wait lasts until one gets further than the others.
+  if (written->whole || chunk.offset > refused_offset_) {
+    refused_offset_ = 0;
+    room_wait_.end();
+  }
   std::optional<cluster::SnapshotState> whole;
   if (written->whole) whole = std::move(written->state);
   replica_.snapshot_stored(chunk.stream, chunk.offset, std::move(whole), wall_clock_micros(), service_->window_bytes());

@@ -6,9 +6,10 @@
 #include <vector>
 
 #include "actors/runtime/clock.h"
-#include "actors/runtime/countdown.h"
+#include "actors/runtime/gather.h"
 #include "actors/upkeep/upkeep_scan.h"
 #include "api/internal/expire_item.h"
+#include "cluster/replica/disk_room.h"
 #include "model/expiry.h"
 
 namespace stator::actors {
@@ -18,6 +19,7 @@ struct ExpiredItems {
   cluster::SweepPlan plan;  // for the next sweep
   UpkeepTime next_sweep = kDueNow;
   std::vector<std::shared_ptr<api::ExpireItemRequest>> requests = {};
+  bool from_oldest = false;  // otherwise it has not seen the items whose deletion was refused
 };
 
 std::optional<ExpiredItems> find_expired_items(const LedPartition& partition, cluster::SweepPlan plan) {
@@ -37,6 +39,7 @@ std::optional<ExpiredItems> find_expired_items(const LedPartition& partition, cl
 
   ExpiredItems found{std::move(plan)};
   const auto look = found.plan.begin(model::encode_expiry_key(static_cast<uint32_t>(oldest), {}), steady_micros());
+  found.from_oldest = look.from_oldest;
   const std::string end = model::encode_expiry_key(static_cast<uint32_t>(now + 1), {});
   auto rows = services.items.scan(partition.space, model::RowKind::kTtl, {look.from, end});
   for (; rows.valid() && found.requests.size() < look.rows_max; rows.next_for({&state->applied.range, 1})) {
@@ -64,17 +67,36 @@ UpkeepTime ExpirySweeper::due() const {
   return table.index_of || table.replication || (table.time_to_live.enabled && !table.restore) ? next_sweep_ : kNeverDue;
 }
 
+void ExpirySweeper::update_wait() {
+  if (!partition_.serving || due() == kNeverDue) wait_.end();
+}
+
+bool ExpirySweeper::note_outcome(const std::vector<std::optional<api::Error>>& errors) {
+  const auto lacks_room = [](const auto& error) { return error && cluster::is_lack_of_room(*error); };
+  if (std::ranges::all_of(errors, lacks_room)) {
+    wait_.begin("the deletion of expired items " + place_name(), "room: " + errors.front()->message);
+  } else {
+    wait_.end();
+  }
+  return std::ranges::none_of(errors, [](const auto& error) { return error.has_value(); });
+}
+
 void ExpirySweeper::sweep(StepDone done) {
   on_reader(find_expired_items, plan_, [this, done = std::move(done)](std::optional<ExpiredItems> found) {
     if (!found) return done(false);
     plan_ = std::move(found->plan);
     next_sweep_ = found->next_sweep;
+    if (found->requests.empty() && found->from_oldest) wait_.end();
     if (found->requests.empty()) return done(true);
-    const auto countdown = std::make_shared<Countdown>(found->requests.size(), leader_.bind(done));
-    for (auto& request : found->requests) {
+    using Error = std::optional<api::Error>;
+    const auto errors = std::make_shared<Gather<Error>>(
+        found->requests.size(), leader_.bind([this, done](const std::vector<Error>& all) { done(note_outcome(all)); }));
+    for (size_t slot = 0; const auto& request : found->requests) {
       WriteCall call;
       call.action = cluster::item_action(request, request->key);
-      call.done = [countdown](const api::Result<api::Answer>& result) { countdown->one(result.ok()); };
+      call.done = [errors, slot = slot++](const api::Result<api::Answer>& result) {
+        errors->set(slot, result.ok() ? Error() : result.error());
+      };
       partition_.mailbox->push(std::move(call));
     }
   });

@@ -26,6 +26,7 @@ struct BuildPiece {
   std::vector<model::RowWrite> rows = {};
   os::WorkUnits units = 0;
   os::WorkUnits allowance_used = 0;
+  std::optional<api::Error> refusal = {};  // of its entries
 };
 
 namespace {
@@ -95,8 +96,9 @@ void send_build_piece(const LedPartition& partition, BuildPiece piece, ReturnToT
   const auto request = entries.take(model::index_table_name(partition.table->name, index.name), index.id);
   request->read = now;
   // What the index refuses is read and sent again: an entry that it has changes nothing there.
-  auto loaded = [piece = std::move(piece), finish = std::move(finish)](const api::Result<api::Answer>& result) {
-    finish(result.ok() ? std::optional(piece) : std::nullopt);
+  auto loaded = [piece = std::move(piece), finish = std::move(finish)](const api::Result<api::Answer>& result) mutable {
+    if (!result.ok()) piece.refusal = result.error();
+    finish(std::move(piece));
   };
   services.load_entries(*request, std::move(loaded));
 }
@@ -163,12 +165,35 @@ uint64_t IndexBuilder::remaining() const {
   return remaining;
 }
 
+// Returns nothing if the build of the index can go on.
+std::optional<std::string> IndexBuilder::cause_of_wait(const model::GlobalIndex& index) const {
+  if (!is_unreported(index)) return std::nullopt;
+  if (refusal_ && refusal_->index == index.number) {
+    const bool lacks_room = refusal_->error.code == api::ErrorCode::kLimitExceeded;
+    return (lacks_room ? "room: " : "a partition of the index: ") + refusal_->error.message;
+  }
+  if (!has_read_all(index.number) || feeder_.has_settled(build_written_)) return std::nullopt;
+  return feeder_.is_stalled() ? "room for the entries of recent writes" : "the index to store the entries of recent writes";
+}
+
+// The rows of a time to live are never refused, so only indexes wait.
+void IndexBuilder::update_wait() {
+  if (!partition_.serving) return wait_.end();
+  for (const model::GlobalIndex& index : partition_.table->global_indexes) {
+    if (auto cause = cause_of_wait(index))
+      return wait_.begin("the build of index " + index.name + " " + place_name(), std::move(*cause));
+  }
+  wait_.end();
+}
+
 void IndexBuilder::build(StepDone done) {
   os::MemoryQueue& memory = *services_.index_memory;
   const os::WorkUnits units_max = pacer_.pause().count() == 0 ? pacer_.piece() : 0;
   on_reader(memory, send_build_piece, {*unbuilt(), units_max, allowance_.left()},
             [this, done = std::move(done)](std::optional<BuildPiece> piece) {
               if (!piece) return done(false);
+              refusal_ = piece->refusal ? std::optional(Refusal{piece->target.number, *piece->refusal}) : std::nullopt;
+              if (refusal_) return done(false);
               if (piece->from.done) return done(finish(piece->target, piece->from));
               store_place(std::move(*piece), done);
             });

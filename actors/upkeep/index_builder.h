@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "actors/upkeep/index_feeder.h"
@@ -37,6 +38,8 @@ class IndexBuilder : public UpkeepTask {
   bool shows_writes() const;
   // UpkeepPort::build_remaining().
   uint64_t remaining() const;
+  // Lists a build that cannot go on among the node's waiting work, or removes it from there.
+  void update_wait();
 
   UpkeepTime due() const { return unbuilt() ? next_try_ : kNeverDue; }
   // Whether the node's budget or the allowance covers the next piece. If not, the leader gets a turn as soon as the budget does.
@@ -45,9 +48,15 @@ class IndexBuilder : public UpkeepTask {
   void build(StepDone done);
 
  private:
+  struct Refusal {
+    uint16_t index = 0;
+    api::Error error;
+  };
+
   bool is_unreported(const model::GlobalIndex& index) const;
   bool has_read_all(uint16_t number) const;
   std::optional<BuildTarget> unbuilt() const;
+  std::optional<std::string> cause_of_wait(const model::GlobalIndex& index) const;
   os::WorkUnits growth() const { return os::units_to_read(machine().added().items, machine().added().bytes); }
   void store_place(BuildPiece piece, const StepDone& done);
   void report_begun(uint16_t number);
@@ -57,6 +66,8 @@ class IndexBuilder : public UpkeepTask {
   IndexFeeder& feeder_;
   os::Pacer pacer_{services_.background, os::BackgroundClass::kJob};
   cluster::BuildAllowance allowance_;
+  WorkWait wait_{services_.waits};
+  std::optional<Refusal> refusal_;                  // of the last piece
   UpkeepTime next_try_ = kDueNow;                   // later if group 0 did not accept that an index is built
   bool reporting_begun_ = false;                    // group 0 has not answered yet that it knows of the first piece
   std::map<uint16_t, cluster::BuildPlace> builds_;  // of indexes, as known here

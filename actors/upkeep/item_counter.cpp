@@ -101,7 +101,10 @@ void ItemCounter::count(StepDone done) {
   on_reader(continue_recount, recount_, [this, done = std::move(done)](std::optional<bool> complete) {
     if (recount_) pacer_.spend(recount_->step_units);
     if (!recount_ || !complete.value_or(false)) return done(complete.has_value());
-    write_change(correction_of(*std::exchange(recount_, nullptr)), done);
+    write_change(correction_of(*std::exchange(recount_, nullptr)), [id = partition_.id, done](bool written) {
+      if (written) spdlog::info("partition {}: recounted its items", id.value);
+      done(written);
+    });
   });
 }
 

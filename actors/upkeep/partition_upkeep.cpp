@@ -101,6 +101,8 @@ void PartitionUpkeep::follow_replication() {
 void PartitionUpkeep::advance() {
   publish_figures();  // first, because a client that has its answer may look at them
   publish_report();
+  builder_.update_wait();
+  sweeper_.update_wait();
   const UpkeepTime now = UpkeepClock::now();
   UpkeepTime next_tick = feeder_.release_answers(now);
   if (partition_.serving) {

@@ -12,6 +12,10 @@ UpkeepTask::UpkeepTask(const LedPartition& partition, const cluster::Replica& re
       replica_(replica),
       leader_([mailbox = partition.mailbox](Continuation run) { mailbox->push(LeaderInput(Resume{std::move(run)})); }) {}
 
+std::string UpkeepTask::place_name() const {
+  return "of table " + partition_.table->name + " in partition " + std::to_string(partition_.id.value);
+}
+
 void UpkeepTask::write_rows(std::vector<model::RowWrite> rows, StepDone then) const {
   WriteCall call;
   call.action = cluster::action::UpkeepRows{std::move(rows)};

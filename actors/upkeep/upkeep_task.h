@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -30,6 +31,8 @@ class UpkeepTask {
 
  protected:
   const cluster::ItemMachine& machine() const { return static_cast<const cluster::ItemMachine&>(replica_.machine()); }
+  // For the name of work that waits: "of table Music in partition 7".
+  std::string place_name() const;
 
   // Runs `work` on a reader's thread, and `then` with its result in a later turn. There is no result if the readers are busy.
   template <class Input, class Output, class Then>
