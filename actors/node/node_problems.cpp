@@ -54,21 +54,10 @@ void add_local_problems(const ClusterView& view, const NodeStorage& storage, Pro
 }
 
 void add_waiting_work(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
-  const auto add = [&](const std::string& work, std::string_view cause) {
-    const std::string subject = work + " on " + node_subject(view.self().value);
-    problems.push_back(
-        make_problem(ProblemKind::kWorkWaiting, subject, std::string(subject).append(" waits for ").append(cause)));
-  };
-  using Work = storage::SpaceWaits::Work;
-  const auto begun_before = storage::SpaceWaits::Clock::now() - kWorkWaitingAfter;
-  for (const auto& [work, cause] : storage.store->items().waits().since(begun_before)) {
-    const char* name = work == Work::kDeletion         ? "the deletion of unused rows"
-                       : work == Work::kDroppedRewrite ? "freeing the space of deleted tables and replicas"
-                                                       : "freeing the space of deleted items";
-    add(name, cause);
-  }
-  for (const WorkWaits::Entry& wait : storage.waits->entries()) {
-    if (std::chrono::milliseconds(steady_millis() - wait.since_ms) >= kWorkWaitingAfter) add(wait.work, wait.cause);
+  for (const os::WorkWaits::Entry& wait : storage.waits->entries()) {
+    if (std::chrono::steady_clock::now() - wait.since < kWorkWaitingAfter) continue;
+    const std::string subject = wait.work + " on " + node_subject(view.self().value);
+    problems.push_back(make_problem(ProblemKind::kWorkWaiting, subject, subject + " waits for " + wait.cause));
   }
 }
 

@@ -66,7 +66,7 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   (void)disk->low();  // replicas use the result of the last check
   vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer, *disk, *background));
   committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer, WakeBatch::around);
-  const storage::ApplierLimits applier_limits{.budget = background.get()};
+  const storage::ApplierLimits applier_limits{.budget = background.get(), .waits = waits.get()};
   applier = std::make_unique<storage::Applier>(store->items(), applier_limits, std::move(items_synced), observer,
                                                std::vector<storage::LogKeeper*>{&store->changes()}, WakeBatch::around);
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer,

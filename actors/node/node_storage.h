@@ -9,9 +9,9 @@
 #include "actors/node/node_options.h"
 #include "actors/node/store_observer.h"
 #include "actors/replica/snapshot_service.h"
-#include "actors/runtime/work_waits.h"
 #include "cluster/wire/init_messages.h"
 #include "os/background_budget.h"
+#include "os/work_waits.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/applier.h"
 #include "storage/log/committer.h"
@@ -63,7 +63,7 @@ class NodeStorage {
   StoreObserver observer;
   const std::shared_ptr<NodeMemory> memory;
   const std::shared_ptr<os::BackgroundBudget> background = std::make_shared<os::BackgroundBudget>();
-  const std::unique_ptr<WorkWaits> waits = std::make_unique<WorkWaits>();
+  const std::unique_ptr<os::WorkWaits> waits = std::make_unique<os::WorkWaits>();
   std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
   storage::FileSystem* files = nullptr;            // the one below the store
   std::unique_ptr<storage::Store> store;

@@ -300,7 +300,7 @@ void ReplicaSnapshots::stored(uint64_t incoming, const raft::SnapshotChunk& chun
       spdlog::warn("partition {}: refused a snapshot: {}", address_.partition.value, why);
     if (written.error().code == storage::ErrorCode::kNoSpace) {
       refused_offset_ = std::max(refused_offset_, chunk.offset);
-      room_wait_.begin("receiving a copy of partition " + std::to_string(address_.partition.value), "room on the disk");
+      room_wait_.begin("receiving a copy of partition " + std::to_string(address_.partition.value), os::kWaitsForRoom);
     }
     return replica_.snapshot_refused(chunk.stream, wall_clock_micros());
   }

@@ -73,7 +73,7 @@ class ReplicaSnapshots {
     bool aside = false;          // it has given up the right to send (SnapshotService::try_step_aside)
     uint64_t furthest = 0;       // the offset of the last piece that was requested for the first time
     uint32_t stalled_ticks = 0;  // since then
-    std::optional<WorkWait> wait;  // while its receiver has stalled
+    std::optional<os::WorkWait> wait;  // while its receiver has stalled
   };
   // Alive as long as a piece of it is being written.
   struct Incoming {
@@ -123,7 +123,7 @@ class ReplicaSnapshots {
   std::shared_ptr<Incoming> incoming_;
   uint64_t incoming_number_ = 0;  // counts what was begun and given up
   std::string refusal_;           // of the last piece, as it was logged
-  WorkWait room_wait_{service_ != nullptr ? service_->waits() : nullptr};
+  os::WorkWait room_wait_{service_ != nullptr ? service_->waits() : nullptr};
   uint64_t refused_offset_ = 0;  // the furthest piece for which there was no room during that wait
   bool installing_ = false;
 };

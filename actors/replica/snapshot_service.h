@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "actors/replica/disk_guard.h"
-#include "actors/runtime/work_waits.h"
 #include "os/background_budget.h"
+#include "os/work_waits.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/snapshot_stream.h"
 
@@ -23,7 +23,7 @@ class SnapshotService {
  public:
   // `disk`: outlives this; null: there is always room for what comes.
   explicit SnapshotService(DiskGuard* disk = nullptr, uint64_t window_bytes = storage::kSnapshotWindowBytesMax,
-                           os::BackgroundBudget* budget = nullptr, WorkWaits* waits = nullptr)
+                           os::BackgroundBudget* budget = nullptr, os::WorkWaits* waits = nullptr)
       : disk_(disk),
         budget_(budget),
         waits_(waits),
@@ -32,7 +32,7 @@ class SnapshotService {
   }
 
   os::BackgroundBudget* budget() const { return budget_; }
-  WorkWaits* waits() const { return waits_; }
+  os::WorkWaits* waits() const { return waits_; }
 
   // Runs the job on the snapshots' thread. False where too many wait, or the node stops.
   [[nodiscard]] bool try_submit(std::function<void()> job) { return thread_.try_submit(std::move(job)); }
@@ -85,7 +85,7 @@ class SnapshotService {
 
   DiskGuard* const disk_;
   os::BackgroundBudget* const budget_;
-  WorkWaits* const waits_;
+  os::WorkWaits* const waits_;
   const uint64_t window_bytes_;
   const std::shared_ptr<const void> receivers_ = std::make_shared<char>();
   std::mutex mutex_;

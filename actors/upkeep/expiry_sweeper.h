@@ -23,7 +23,7 @@ class ExpirySweeper : public UpkeepTask {
   // Takes the errors of one sweep's deletions, and returns whether there were none. REQUIRES: there was a deletion.
   bool note_outcome(const std::vector<std::optional<api::Error>>& errors);
 
-  WorkWait wait_{services_.waits};
+  os::WorkWait wait_{services_.waits};
   cluster::SweepPlan plan_;
   UpkeepTime next_sweep_ = kDueNow;
 };

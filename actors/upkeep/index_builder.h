@@ -66,7 +66,7 @@ class IndexBuilder : public UpkeepTask {
   IndexFeeder& feeder_;
   os::Pacer pacer_{services_.background, os::BackgroundClass::kJob};
   cluster::BuildAllowance allowance_;
-  WorkWait wait_{services_.waits};
+  os::WorkWait wait_{services_.waits};
   std::optional<Refusal> refusal_;                  // of the last piece
   UpkeepTime next_try_ = kDueNow;                   // later if group 0 did not accept that an index is built
   bool reporting_begun_ = false;                    // group 0 has not answered yet that it knows of the first piece

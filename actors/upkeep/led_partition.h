@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "actors/replica/replica_input.h"
-#include "actors/runtime/work_waits.h"
 #include "actors/upkeep/standstill_watch.h"
 #include "api/internal/load_rows.h"
 #include "api/internal/transaction_step.h"
@@ -17,6 +16,7 @@
 #include "model/table.h"
 #include "net/gateway/dispatcher.h"
 #include "os/background_budget.h"
+#include "os/work_waits.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/item_store.h"
 
@@ -64,7 +64,7 @@ struct UpkeepServices {
   // Takes the entries that a build has made to the partitions of their index (row_sender.h).
   std::function<void(const api::LoadRowsRequest&, net::Done)> load_entries = {};
   storage::VectorCaches* vectors = nullptr;
-  WorkWaits* waits = nullptr;
+  os::WorkWaits* waits = nullptr;
   // For rows on their way to indexes and to other regions. They are separate, so that a lost region cannot hold up indexes.
   std::shared_ptr<os::MemoryQueue> index_memory = nullptr, lane_memory = nullptr;
 };

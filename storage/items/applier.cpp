@@ -37,7 +37,7 @@ Applier::Applier(ItemStore& items, ApplierLimits limits, ItemsSynced on_synced, 
       observer_(observer),
       keepers_(std::move(keepers)),
       scope_(scope),
-      compactor_(items, {.budget = limits.budget}),
+      compactor_(items, {.budget = limits.budget, .waits = limits.waits}),
       thread_([this] {
         name_this_thread("applier");
         run();
@@ -416,6 +416,7 @@ void Applier::delete_some() {
     deletions_.spend(2 * os::units_to_read(limits_.delete_rows, 0));  // each row is read, and only its key is written
   }
   auto more = items_.delete_dropped_rows(limits_.delete_rows);
+  deletion_wait_.set("the deletion of unused rows", items_.deletion_lacks_room() ? os::kWaitsForRoom : items_.awaited_reader());
   if (more && !*more) compactor_.wake();
   if (more) return;
   fail(more.error());

@@ -18,6 +18,7 @@
 
 #include "os/executor.h"
 #include "os/wait_timer.h"
+#include "os/work_waits.h"
 #include "storage/items/compactor.h"
 #include "storage/items/item_store.h"
 #include "storage/items/write_pacer.h"
@@ -49,6 +50,7 @@ struct ApplierLimits {
   std::chrono::milliseconds delete_pause{10};  // at least, between two of those
   std::chrono::milliseconds room_pause{1'000};  // the same while the disk has no room for them
   os::BackgroundBudget* budget = nullptr;      // outlives the applier
+  os::WorkWaits* waits = nullptr;              // likewise
 };
 
 // Thread-safe.
@@ -146,6 +148,7 @@ class Applier {
   bool on_disk_ = false;                                 // by mutex_: the thread writes back or syncs
   bool lent_ = false;                                    // by mutex_: a caller or the second thread applies
   os::Pacer deletions_{limits_.budget, os::BackgroundClass::kDeletion};  // deleting_thread_'s
+  os::WorkWait deletion_wait_{limits_.waits};                            // likewise
   WritePacer pacer_;                                     // by mutex_
   os::WaitTimer waits_;                                  // by mutex_
   Compactor compactor_;

@@ -57,7 +57,7 @@ RangeRewrite::Range keys_of_spaces(SpaceId first, SpaceId end) { return {space_p
 
 std::string_view wait_cause_of(const std::optional<RangeRewrite>& rewrite) {
   if (!rewrite) return {};
-  return rewrite->lacks_room() ? kWaitsForRoom : rewrite->awaited_snapshot();
+  return rewrite->lacks_room() ? os::kWaitsForRoom : rewrite->awaited_snapshot();
 }
 
 }  // namespace
@@ -101,8 +101,9 @@ void Compactor::run() {
     if (const auto now = Clock::now(); now >= ticked_at_ + limits_.tick) tick(now);
     const bool scans_go_on = step_for_scans();
     const bool goes_on = step_dropped() || step_garbage() || scans_go_on;
-    items_.waits().set(SpaceWaits::Work::kDroppedRewrite, plan_awaits_room_ ? kWaitsForRoom : wait_cause_of(dropped_rewrite_));
-    items_.waits().set(SpaceWaits::Work::kGarbageRewrite, wait_cause_of(garbage_rewrite_));
+    dropped_wait_.set("freeing the space of deleted tables and replicas",
+                      plan_awaits_room_ ? os::kWaitsForRoom : wait_cause_of(dropped_rewrite_));
+    garbage_wait_.set("freeing the space of deleted items", wait_cause_of(garbage_rewrite_));
     lock.lock();
     const auto wanted = [this] { return stopping_ || scans_ask_ || (woken_ && !dropped_rewrite_); };
     if (!goes_on) changed_.wait_until(lock, std::min(ticked_at_ + limits_.tick, next_step_at_), wanted);

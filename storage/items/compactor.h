@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "os/background_budget.h"
+#include "os/work_waits.h"
 #include "storage/engine/internals/range_rewrite.h"
 #include "storage/items/item_store.h"
 
@@ -33,6 +34,7 @@ struct CompactorLimits {
   uint64_t busy_bytes_per_second = 256 * 1024;  // written to the store
   std::chrono::milliseconds scan_rest{1'000};   // between two rewrites of one stripe for scans
   os::BackgroundBudget* budget = nullptr;       // paces the rewrites of spaces in use
+  os::WorkWaits* waits = nullptr;               // outlives the compactor
 };
 
 // Thread-safe.
@@ -76,6 +78,8 @@ class Compactor {
   bool plan_awaits_room_ = false;
   std::optional<RangeRewrite> dropped_rewrite_;
   uint64_t dropped_bytes_ = 0;  // when that began
+  os::WorkWait dropped_wait_{limits_.waits};
+  os::WorkWait garbage_wait_{limits_.waits};
   std::optional<RangeRewrite> garbage_rewrite_;
   std::vector<ItemStore::Garbage> garbage_;  // that it frees
   uint64_t garbage_at_tick_ = 0;             // bytes

@@ -27,7 +27,6 @@
 #include "storage/engine/striped_engine.h"
 #include "storage/items/partition_state.h"
 #include "storage/items/row_iterator.h"
-#include "storage/items/space_waits.h"
 
 namespace stator::storage {
 
@@ -128,8 +127,10 @@ class ItemStore {
   // read. A space whose rows an older snapshot may read waits for that, and lets the others pass.
   Result<bool> delete_dropped_rows(size_t rows_max);
   bool has_dropped_rows() const;
-  // Whether the last call of delete_dropped_rows() did nothing for lack of room on the disk. For the same thread.
+  // Whether the last call of delete_dropped_rows() did nothing for lack of room on the disk, and the holder of a snapshot that
+  // kept a space waiting, if any. For the same thread.
   bool deletion_lacks_room() const { return lacks_room_; }
+  const std::string& awaited_reader() const { return awaited_reader_; }
   // Spaces that were used and hold no rows any more, as ranges [first, second) of their numbers.
   std::vector<std::pair<SpaceId, SpaceId>> empty_spaces() const;
 
@@ -153,7 +154,6 @@ class ItemStore {
   // The memory table to disk: before a clean close.
   Result<void> flush();
   StripedEngine& engine() { return *engine_; }
-  SpaceWaits& waits() { return waits_; }
 
  private:
   static constexpr size_t kWriteBackBytes = 1024 * 1024;
@@ -213,7 +213,6 @@ class ItemStore {
 
   const std::unique_ptr<StripedEngine> engine_;
   mutable AppliedRows applied_rows_;
-  SpaceWaits waits_;
   std::function<void(const ApplyBatch&)> watcher_;
   std::mutex sync_mutex_;                // one sync at a time; before write_mutex_
   mutable std::mutex write_mutex_;       // one writer at a time; before the others
@@ -230,7 +229,7 @@ class ItemStore {
   std::unique_ptr<TableDiscard> discard_;
   std::vector<SpaceId> discarding_;  // the spaces of discard_
   bool lacks_room_ = false;
-  std::string awaited_reader_;  // the holder of a snapshot that keeps a space out of the discard
+  std::string awaited_reader_;
   bool unsynced_ = false;    // by write_mutex_: something was written since the last sync
   uint64_t next_space_ = 1;  // by write_mutex_
 };

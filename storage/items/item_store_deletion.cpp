@@ -88,10 +88,9 @@ Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
   const std::vector<DroppedSpace> queue = next_deletions();
   if (!discard_) begin_discard(queue);
   if (discard_) step_discard();
-  auto more = discard_ ? Result<bool>(true) : delete_single_rows(queue, rows_max);
-  if (discard_) awaited_reader_.clear();  // Nothing checks on that reader until the discard has ended.
-  waits_.set(SpaceWaits::Work::kDeletion, lacks_room_ ? kWaitsForRoom : awaited_reader_);
-  return more;
+  if (!discard_) return delete_single_rows(queue, rows_max);
+  awaited_reader_.clear();  // Nothing checks on that reader until the discard has ended.
+  return true;
 }
 
 Result<bool> ItemStore::delete_single_rows(std::span<const DroppedSpace> queue, size_t rows_max) {

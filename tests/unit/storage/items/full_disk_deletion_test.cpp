@@ -95,9 +95,8 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
     EXPECT_TRUE(rows.status().ok());
     return count;
   }
-  std::string deletion_waits_for() const { return items_->waits().since(SpaceWaits::Clock::now())[SpaceWaits::Work::kDeletion]; }
   void expect_freed() {
-    EXPECT_EQ(deletion_waits_for(), "");
+    EXPECT_EQ(items_->awaited_reader(), "");
     items_->engine().change_compaction_demand(1);
     items_->engine().run_background();
     items_->engine().change_compaction_demand(-1);
@@ -139,7 +138,6 @@ TEST_P(FullDiskDeletion, ADeletionWithoutRoomWritesNoTableAndALaterOneFreesBoth)
   drop(1);
   for (int attempt = 0; attempt < 10; ++attempt) ASSERT_FALSE(delete_all());
   EXPECT_LT(disk_.used_bytes(), full_bytes_ + 4096);
-  EXPECT_EQ(deletion_waits_for(), kWaitsForRoom);
   drop(2);
   ASSERT_TRUE(delete_all());
   expect_freed();
@@ -167,7 +165,7 @@ TEST_P(FullDiskDeletion, ADeletionThatWaitsForAReaderLetsOthersPass) {
   while (items_->empty_spaces().empty()) ASSERT_TRUE(items_->delete_dropped_rows(500).value());
   ASSERT_TRUE(items_->delete_dropped_rows(500).value());
   EXPECT_EQ(rows_of(1), rows);
-  EXPECT_EQ(deletion_waits_for(), "the copy of partition 101");
+  EXPECT_EQ(items_->awaited_reader(), "the copy of partition 101");
   EXPECT_TRUE((*transfer)->holds_up_freeing());
   EXPECT_LT(items_->approximate_bytes(spaces_[2]), full_bytes_ / 10);
   transfer->reset();

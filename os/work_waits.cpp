@@ -1,11 +1,9 @@
 // Adds, updates and removes the entries of waiting work.
-#include "actors/runtime/work_waits.h"
+#include "os/work_waits.h"
 
 #include <utility>
 
-#include "actors/runtime/clock.h"
-
-namespace stator::actors {
+namespace stator::os {
 
 std::vector<WorkWaits::Entry> WorkWaits::entries() const {
   const os::MutexLock lock(mutex_);
@@ -15,16 +13,13 @@ std::vector<WorkWaits::Entry> WorkWaits::entries() const {
   return entries;
 }
 
-void WorkWait::begin(std::string work, std::string cause) {
+void WorkWait::begin(std::string_view work, std::string_view cause) {
   if (waits_ == nullptr) return;
   const os::MutexLock lock(waits_->mutex_);
-  if (id_ == 0) {
-    id_ = ++waits_->last_id_;
-    waits_->entries_[id_].since_ms = steady_millis();
-  }
+  if (id_ == 0) id_ = ++waits_->last_id_;
   WorkWaits::Entry& entry = waits_->entries_[id_];
-  entry.work = std::move(work);
-  entry.cause = std::move(cause);
+  entry.work = work;
+  entry.cause = cause;
 }
 
 void WorkWait::end() {
@@ -33,4 +28,4 @@ void WorkWait::end() {
   waits_->entries_.erase(std::exchange(id_, 0));
 }
 
-}  // namespace stator::actors
+}  // namespace stator::os

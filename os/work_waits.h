@@ -2,22 +2,26 @@
 // WorkWait, so its entry ends with it at the latest, and the list is no longer than the work that exists.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "os/mutex.h"
 
-namespace stator::actors {
+namespace stator::os {
+
+inline constexpr std::string_view kWaitsForRoom = "room on the disk";
 
 // Any thread.
 class WorkWaits {
  public:
   struct Entry {
-    std::string work;      // "the build of index by-artist of table Music in partition 7"
-    std::string cause;     // continues "waits for ": "room on the disk"
-    int64_t since_ms = 0;  // of the steady clock
+    std::string work;   // "the build of index by-artist of table Music in partition 7"
+    std::string cause;  // continues "waits for ": "room on the disk"
+    std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
   };
 
   std::vector<Entry> entries() const;
@@ -40,13 +44,15 @@ class WorkWait {
   WorkWait& operator=(const WorkWait&) = delete;
 
   // A wait that has already begun takes the new texts, and keeps the time of its beginning.
-  void begin(std::string work, std::string cause);
+  void begin(std::string_view work, std::string_view cause);
   // This costs nothing if the work does not wait.
   void end();
+  // An empty cause ends the wait.
+  void set(std::string_view work, std::string_view cause) { cause.empty() ? end() : begin(work, cause); }
 
  private:
   WorkWaits* const waits_;
   uint64_t id_ = 0;  // of its entry; 0 if it has none
 };
 
-}  // namespace stator::actors
+}  // namespace stator::os
