@@ -60,11 +60,20 @@ class BaseCluster:
         response = self._ask(number, "/cluster")
         return json.loads(response[1]) if response and response[0] == 200 else None
 
-    def metric(self, number, name):
-        """The value of one series, by its whole name."""
+    def problems(self, number):
+        """What one node lists under /problems; nothing if it does not respond."""
+        response = self._ask(number, "/problems")
+        return json.loads(response[1])["problems"] if response else []
+
+    def metrics(self, number):
+        """The admin port's /metrics, as text."""
         response = self._ask(number, "/metrics")
         assert response is not None, f"node {number} does not respond\n{self.log_tail()}"
-        return next(float(line.rpartition(" ")[2]) for line in response[1].splitlines() if line.rpartition(" ")[0] == name)
+        return response[1]
+
+    def metric(self, number, name):
+        """The value of one series, by its whole name."""
+        return next(float(line.rpartition(" ")[2]) for line in self.metrics(number).splitlines() if line.rpartition(" ")[0] == name)
 
     def log(self, number):
         with contextlib.suppress(OSError):
