@@ -79,8 +79,7 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
     {ProblemKind::kVectorMemoryLow, "vector_memory_low", "warning", "StatorVectorMemoryLow", false,
      "Raise --vector-memory or add nodes. Searches still work, but take longer."},
     {ProblemKind::kWorkWaiting, "work_waiting", "info", "StatorWorkWaiting", false,
-     "The work goes on by itself once it has what it waits for. If that is room, enlarge the disk or remove other programs' "
-     "files."},
+     "The work goes on by itself once it has what it waits for. The runbook has a remedy for each cause."},
     {ProblemKind::kStorageMemoryLow, "storage_memory_low", "info", "StatorStorageMemoryLow", false,
      "Add nodes, or raise the limit that is named: --memory, or that on open files to 12,000 more than the storage files. Reads "
      "still work, but take longer."},

@@ -128,13 +128,15 @@ std::optional<BuildTarget> IndexBuilder::unbuilt() const {
   const model::Table& table = *partition_.table;
   if (table.index_of) return std::nullopt;                            // an index's own table names the index too
   if (partition_.applied < partition_.captured) return std::nullopt;  // an item may still come that nobody marks
+  // The time to live goes first. Its rows are never refused, and expiry may make the room for which an index waits.
+  const BuildTarget expiry{0, table.time_to_live.changed.micros};
+  if (table.time_to_live.enabled && !built_.contains(expiry)) return expiry;
   for (const model::GlobalIndex& index : table.global_indexes) {
     if (!is_unreported(index) || built_.contains({index.number}) || api::awaits_items(table)) continue;
     // An index that only waits for the feed lets the other builds pass.
     if (!has_read_all(index.number) || feeder_.has_settled(build_written_)) return BuildTarget{index.number};
   }
-  const BuildTarget expiry{0, table.time_to_live.changed.micros};
-  return table.time_to_live.enabled && !built_.contains(expiry) ? std::optional(expiry) : std::nullopt;
+  return std::nullopt;
 }
 
 bool IndexBuilder::may_start() {

@@ -416,7 +416,8 @@ void Applier::delete_some() {
     deletions_.spend(2 * os::units_to_read(limits_.delete_rows, 0));  // each row is read, and only its key is written
   }
   auto more = items_.delete_dropped_rows(limits_.delete_rows);
-  deletion_wait_.set("the deletion of unused rows", items_.deletion_lacks_room() ? os::kWaitsForRoom : items_.awaited_reader());
+  deletion_wait_.set("removing the items of deleted tables and moved replicas",
+                     items_.deletion_lacks_room() ? os::kWaitsForRoom : items_.awaited_reader());
   if (more && !*more) compactor_.wake();
   if (more) return;
   fail(more.error());

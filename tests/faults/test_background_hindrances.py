@@ -5,6 +5,7 @@ import contextlib
 import os
 import random
 import re
+import time
 
 import pytest
 from harness import networks, small_disk
@@ -35,7 +36,7 @@ MAY_WAIT = {(work, "disk_runs_out_halfway"): ("work_waiting", "waits for room") 
 # These have to copy the rows that stay, and the files of level 0 may hold more of those than there is room for.
 MAY_WAIT |= dict.fromkeys(
     [("expiry", "disk_fills_halfway"), ("free_moved_replica", "disk_fills_halfway"), ("free_moved_replica", "full_disk")],
-    ("work_waiting", "(deletion of unused rows|freeing the space).* waits for room"),
+    ("work_waiting", "(removing the items|freeing the space).* waits for room"),
 )
 LEFT_OUT = {
     # The planner moves nothing for balance while a replica is down, so there is nothing to free.
@@ -132,6 +133,19 @@ def test_work_finishes_or_names_what_it_waits_for(hindered, case):
         problem = wait_for(work, hindrance, WAITS.get(case) or MAY_WAIT.get(case))
         print(problem["text"] if problem else "it has finished")
         assert problem or case not in WAITS, "the hindrance has not held the work up"
+    finish(work)
+
+
+def test_items_expire_beside_an_index_build_that_waits(hindered):
+    """An operator may enable the time to live in order to make room for the index."""
+    work, limit = hindered("index_build", "space_limit")
+    work.prepare()
+    key = {"pk": {"S": "expired"}}
+    work.client.put_item(TableName=TABLE, Item=key | {"expires": {"N": str(int(time.time()) - 60)}})
+    with limit.around(work):
+        work.client.update_time_to_live(TableName=TABLE, TimeToLiveSpecification={"Enabled": True, "AttributeName": "expires"})
+        wait_until(lambda: "Item" not in work.client.get_item(TableName=TABLE, Key=key), "the item has expired")
+        assert not work.is_done()
     finish(work)
 
 
