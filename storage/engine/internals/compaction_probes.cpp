@@ -14,8 +14,9 @@ namespace stator::storage {
 namespace {
 
 constexpr int kReadsPerProbe = 512;  // enough for a table of 8 MiB; those of a larger one's pieces add up
-// A discarded table has a single piece, whose two ends are the same key. A table may exceed its size by one row.
-constexpr int kReadsPerDiscardProbe = kTableFileBytesMax / 16384 / 2 + 32;
+// A discarded part has a single piece, whose two ends are the same key. The largest tables are those of a full write buffer,
+// which are up to a quarter larger than any other, and may exceed that by one batch.
+constexpr int kReadsPerDiscardProbe = kTableFileBytesMax * 3 / 2 / 16384 / 2;
 // A round moves a table down by one of seven levels. The limits are for a database that other writes keep compacting.
 constexpr int kProbeRoundsMax = 12;
 constexpr std::chrono::milliseconds kProbeRoundTimeout{250};
@@ -84,7 +85,7 @@ bool CompactionProbes::probe() {
     engine_.change_compaction_demand(-1);
     compacted = stripe.env().has_background_work() || bytes_compacted_by(stripe) != before;
   }
-  if ((compacted || !piece.table.empty()) && ++rounds_ < kProbeRoundsMax) return true;
+  if (compacted && ++rounds_ < kProbeRoundsMax) return true;
   rounds_ = 0;
   pieces_.pop_back();
   return true;

@@ -25,7 +25,7 @@ class CompactionProbes {
     size_t stripe = 0;
     StoredRange keys;
     bool required = false;   // it is probed without being measured; others are skipped once they are empty
-    std::string table = {};  // one with discarded blocks; the piece is probed until that is gone
+    std::string table = {};  // one with discarded blocks; the piece is skipped once that is gone
   };
 
   // The engine outlives this.
