@@ -124,8 +124,9 @@ TEST_P(FullDiskDeletion, ATableOfSeveralPartitionsNeedsNoRoomForItsRows) {
 // The start writes one more file to level 0, which makes its compaction due before anything is discarded.
 TEST_P(FullDiskDeletion, ARestartCopiesNoDeadRowsEither) {
   fill(1);
-  disk_.leave_free(5 * kDiskMib);
   drop(1);
+  items_.reset();  // Closing releases the compactions that were held back, and abandons them a moment later.
+  disk_.leave_free(5 * kDiskMib);
   reopen();
   for (const int checks = disk_.checks(); disk_.checks() < checks + 2 && !disk_.has_overflowed();) std::this_thread::yield();
   ASSERT_TRUE(delete_all());
