@@ -1,8 +1,8 @@
 # Alerts on Stator's metrics. List this file under `rule_files`; docs/runbook.md says what to do about each alert.
 #
 # The rules expect job names that begin with "stator", and tell clusters apart by the labels `job` and `cluster`.
-# Every kind of stator_problems fires an alert. Some rules read a more specific metric first, which has more labels and which nodes
-# of earlier versions export too.
+# Every kind of stator_problems fires an alert, except link_slow, which a node that is far away on purpose has too. Some rules read a
+# more specific metric first, which has more labels and which nodes of earlier versions export too.
 # Test them with: promtool test rules monitoring/alerts_test.yml
 groups:
   - name: stator-availability
@@ -572,6 +572,15 @@ groups:
           summary: "A {{ $labels.kind }} job on {{ $labels.instance }} has kept failing for 10 minutes"
           runbook: docs/runbook.md#statorjobfailing
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorjobfailing'
+
+      - alert: StatorWorkStalled
+        expr: max without (kind) (stator_problems{kind="work_stalled"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Background work on {{ $labels.instance }} makes no progress"
+          runbook: docs/runbook.md#statorworkstalled
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorworkstalled'
 
       - alert: StatorAuditDropping
         expr: increase(stator_audit_dropped_total[10m]) > 0

@@ -4,14 +4,18 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+
+#include "model/stage.h"
 
 namespace stator::os {
 
 enum class DiskUse : uint8_t {
   kNone,
   kRead,
-  kWrite,  // also syncs, changes to folders, and waits for free space
+  kWrite,  // also syncs and changes to folders
+  kRoom,   // a write that waits for free space
 };
 
 enum class ThreadState : uint8_t {
@@ -23,8 +27,9 @@ enum class ThreadState : uint8_t {
 
 struct ExecutorActivity {
   std::string name = {};
-  bool waiting = false;   // work waits for one of its threads
-  uint64_t finished = 0;  // changes when a job ends
+  bool waiting = false;                                          // work waits for one of its threads
+  uint64_t finished = 0;                                         // changes when a job ends
+  std::optional<model::Stage> stage = model::Stage::kExecutors;  // empty if no client waits for its work
 };
 
 struct ThreadActivity {

@@ -82,7 +82,8 @@ Activity recorded_activity() {
   if (registry == nullptr) return activity;
   const MutexLock lock(registry->mutex);
   for (const auto& [id, executor] : registry->executors) {
-    activity.executors[id] = {executor->name_, executor->waiting_.load(kUnordered), executor->finished_.load(kUnordered)};
+    activity.executors[id] = {executor->name_, executor->waiting_.load(kUnordered), executor->finished_.load(kUnordered),
+                              executor->stage_};
     const auto indirect = registry->indirect_progress.find(executor);
     if (indirect != registry->indirect_progress.end()) activity.executors[id].finished += indirect->second();
   }
@@ -100,7 +101,8 @@ Activity recorded_activity() {
   return activity;
 }
 
-Executor::Executor(std::string name, Backlog backlog) : name_(std::move(name)), backlog_(backlog) {
+Executor::Executor(std::string name, Backlog backlog, std::optional<model::Stage> stage)
+    : name_(std::move(name)), backlog_(backlog), stage_(stage) {
   ActivityRegistry* registry = activity_registry;
   if (registry == nullptr) return;
   const MutexLock lock(registry->mutex);
@@ -153,14 +155,16 @@ void RunningJob::next() {
 
 DiskCall::DiskCall(DiskUse use) {
   ThreadMarks* marks = own_marks();
-  if (marks == nullptr || marks->disk.load(kUnordered) != DiskUse::kNone) return;
+  if (marks == nullptr) return;
+  outer_ = marks->disk.load(kUnordered);
+  if (outer_ != DiskUse::kNone && use != DiskUse::kRoom) return;
   marks_ = marks;
   advance(marks->disk_call);
   marks->disk.store(use, kUnordered);
 }
 
 DiskCall::~DiskCall() {
-  if (marks_ != nullptr) marks_->disk.store(DiskUse::kNone, kUnordered);
+  if (marks_ != nullptr) marks_->disk.store(outer_, kUnordered);
 }
 
 }  // namespace stator::os

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "os/activity.h"
@@ -25,7 +26,10 @@ class Executor {
     kWhileBusy,  // timers or messages also wait behind each job, and the start of a job clears set_waiting()
   };
 
-  Executor(std::string name, Backlog backlog);
+  static constexpr std::optional<model::Stage> kBackground = std::nullopt;
+
+  // `stage` is kBackground if no client waits for the executor's work. A stall of such work sends no client away.
+  Executor(std::string name, Backlog backlog, std::optional<model::Stage> stage = model::Stage::kExecutors);
   ~Executor();
   Executor(const Executor&) = delete;
   Executor& operator=(const Executor&) = delete;
@@ -39,6 +43,7 @@ class Executor {
 
   const std::string name_;
   const Backlog backlog_;
+  const std::optional<model::Stage> stage_;
   uint64_t id_ = 0;  // 0 if it is not recorded
   std::atomic<bool> waiting_{false};
   std::atomic<uint64_t> finished_{0};
@@ -61,7 +66,8 @@ class RunningJob {
   ThreadMarks* marks_ = nullptr;  // null in an inner scope
 };
 
-// The calling thread waits for the disk until the end of the scope. It leaves errno alone.
+// The calling thread waits for the disk until the end of the scope. If scopes are nested, the outermost counts, unless an inner
+// one waits for room. It leaves errno alone.
 class DiskCall {
  public:
   explicit DiskCall(DiskUse use);
@@ -70,7 +76,8 @@ class DiskCall {
   DiskCall& operator=(const DiskCall&) = delete;
 
  private:
-  ThreadMarks* marks_ = nullptr;  // null in an inner scope
+  ThreadMarks* marks_ = nullptr;  // null if the scope does not count
+  DiskUse outer_ = DiskUse::kNone;
 };
 
 }  // namespace stator::os

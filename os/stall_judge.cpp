@@ -22,9 +22,8 @@ bool is_in_disk_call(const ThreadActivity& thread) {
   return thread.disk != DiskUse::kNone || thread.state == ThreadState::kUninterruptible;
 }
 
-// The kernel does not say what an unmarked call does. It may be a page fault, or the removal of a file.
 StallCause disk_cause(const ThreadActivity& thread) {
-  return thread.disk == DiskUse::kRead ? StallCause::kDiskRead : StallCause::kDiskWrite;
+  return thread.disk == DiskUse::kRoom ? StallCause::kRoom : StallCause::kDisk;
 }
 
 }  // namespace
@@ -32,7 +31,7 @@ StallCause disk_cause(const ThreadActivity& thread) {
 void StallJudge::Stall::observe(StallCause cause) {
   ++samples;
   unexplained = std::clamp<int64_t>(unexplained + (cause == StallCause::kUnexplained ? 1 : -1), 0, kStuckExitSamples);
-  writing = std::clamp<int64_t>(writing + (cause == StallCause::kDiskWrite ? 1 : -1), 0, kStuckSamples);
+  lacks_room = std::clamp<int64_t>(lacks_room + (cause == StallCause::kRoom ? 1 : -1), 0, kStuckSamples);
 }
 
 bool StallJudge::Stall::is_deadlock() const { return samples >= kStuckSamples && unexplained >= kStuckSamples / 2; }
@@ -50,13 +49,18 @@ void StallJudge::follow_stalls(const Activity& activity) {
       queues[id] = queues_[id];
   }
   std::map<int, Stall> jobs;
+  std::map<int, Stall> reads;
   for (const auto& [id, thread] : activity.threads) {
     const auto before = previous_.threads.find(id);
-    if (activity.executors.contains(thread.executor) && before != previous_.threads.end() && before->second.job == thread.job)
-      jobs[id] = jobs_[id];
+    if (!activity.executors.contains(thread.executor)) continue;
+    const bool is_known = before != previous_.threads.end();
+    if (is_known && before->second.job == thread.job) jobs[id] = jobs_[id];
+    if (thread.disk == DiskUse::kRead)
+      reads[id] = is_known && before->second.disk_call == thread.disk_call ? reads_[id] : Stall{};
   }
   queues_ = std::move(queues);
   jobs_ = std::move(jobs);
+  reads_ = std::move(reads);
 }
 
 StallCause StallJudge::cause_from(int id, const ThreadActivity& thread) const {
@@ -92,22 +96,48 @@ StallVerdict StallJudge::judge(Activity activity) {
   // A deadlock would block the orderly stop too.
   const bool exits_early = stop_samples_ && *stop_samples_ >= 0;
 
-  std::set<std::string> names;
+  std::set<std::string> stuck;
+  std::set<std::string> background;
   wants_states_ = false;
-  const auto conclude = [&](Stall& stall, uint64_t executor, bool work_waits) {
+  // `stage` is that of the waiting work. A job that merely takes long has none, and counts only once it sleeps without a cause.
+  const auto conclude = [&](Stall& stall, const ExecutorActivity& executor, std::optional<model::Stage> stage) {
     stall.observe(verdict.cause);
     wants_states_ = wants_states_ || stall.samples >= kInspectAfterSamples;
-    const bool left_to_peers = has_peers_ && stall.writing >= kStuckSamples / 4;
-    if (stall.is_deadlock() || (work_waits && stall.samples >= kStuckSamples && !left_to_peers)) stall.stuck = true;
-    if (stall.stuck) names.insert(activity.executors.at(executor).name);
+    if (stall.is_deadlock() || (stage && stall.samples >= kStuckSamples)) stall.stuck = true;
+    const bool is_excused = has_peers_ && stall.lacks_room >= kStuckSamples / 4;
+    if (stall.stuck) (executor.stage && !is_excused ? stuck : background).insert(executor.name);
+    if (executor.stage && (stage || stall.stuck)) {
+      // The work may have arrived just before the first sample.
+      const int64_t millis = std::min<int64_t>((stall.samples - 1) * 1'000 / kStallSamplesPerSecond, UINT32_MAX - 1);
+      uint32_t& longest = verdict.stalls.waiting_ms[stage.value_or(model::Stage::kExecutors)];
+      longest = std::max(longest, static_cast<uint32_t>(millis));
+    }
     const bool is_over = stall.samples >= kStuckExitSamples && stall.unexplained >= kStuckExitSamples / 2;
     if (verdict.cause == StallCause::kUnexplained && (is_over || (exits_early && stall.is_deadlock())))
       verdict.exit = StallExit::kStuck;
   };
-  for (auto& [executor, stall] : queues_) conclude(stall, executor, /*work_waits=*/true);
-  for (auto& [thread, stall] : jobs_) conclude(stall, activity.threads.at(thread).executor, /*work_waits=*/false);
+  const auto executor_of = [&](int thread) -> const ExecutorActivity& {
+    return activity.executors.at(activity.threads.at(thread).executor);
+  };
+  for (auto& [id, stall] : queues_) {
+    const ExecutorActivity& executor = activity.executors.at(id);
+    conclude(stall, executor, executor.stage.value_or(model::Stage::kExecutors));
+  }
+  for (auto& [thread, stall] : jobs_) {
+    conclude(stall, executor_of(thread), std::nullopt);
+    if (const auto stage = executor_of(thread).stage) ++verdict.stalls.pending[*stage];
+  }
+  for (auto& [thread, stall] : reads_) {
+    conclude(stall, executor_of(thread), model::Stage::kReading);
+    if (executor_of(thread).stage) ++verdict.stalls.pending[model::Stage::kReading];
+  }
+  for (const auto& [id, executor] : activity.executors) {
+    if (executor.waiting && executor.stage) ++verdict.stalls.pending[*executor.stage];
+  }
 
-  verdict.executors = model::joined(names, ",");
+  for (const std::string& name : stuck) background.erase(name);
+  verdict.stalls.stuck = model::joined(stuck, ",");
+  verdict.stalls.background = model::joined(background, ",");
   previous_ = std::move(activity);
   return verdict;
 }

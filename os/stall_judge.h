@@ -1,4 +1,4 @@
-// StallJudge: decides from samples of a process's activity whether it is stuck, and whether it has to exit
+// StallJudge: finds the work that stands still in samples of a process's activity, and decides whether the process has to exit
 // (docs/internals/health.md). Pure.
 //
 // Time is counted in samples, so a process that was suspended draws no conclusion from the time that it missed.
@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string>
 
 #include "os/activity.h"
+#include "os/stalls.h"
 
 namespace stator::os {
 
@@ -20,7 +20,7 @@ inline constexpr int kStuckExitAfterSeconds = 60;
 inline constexpr int kStopTimeoutSeconds = 45;
 
 // What the threads that a job may be waiting for are doing.
-enum class StallCause : uint8_t { kUnexplained, kCpu, kDiskRead, kDiskWrite };
+enum class StallCause : uint8_t { kUnexplained, kCpu, kDisk, kRoom };
 
 enum class StallExit : uint8_t {
   kNone,
@@ -29,14 +29,15 @@ enum class StallExit : uint8_t {
 };
 
 struct StallVerdict {
-  std::string executors = {};                   // the names of those that are stuck, with commas; empty if none is
+  Stalls stalls = {};
   StallCause cause = StallCause::kUnexplained;  // in the latest sample
   StallExit exit = StallExit::kNone;
 };
 
 class StallJudge {
  public:
-  // `has_peers`: a stall in writes to the disk is left to cluster::HealthJudge, which knows whether the peers share it.
+  // `has_peers`: a wait for room does not make the process stuck, because a cluster goes on serving reads when its disks are
+  // full.
   explicit StallJudge(bool has_peers) : has_peers_(has_peers) {}
 
   // Whether the next sample should have the fields that come from the kernel.
@@ -46,14 +47,14 @@ class StallJudge {
   StallVerdict judge(Activity activity);
 
  private:
-  // The time since a job began, or since an executor with waiting work last finished one.
+  // The time since a job or a read began, or since an executor with waiting work last finished a job.
   struct Stall {
     void observe(StallCause cause);
     bool is_deadlock() const;
 
     int64_t samples = 0;
     int64_t unexplained = 0;  // by how many samples those without a cause outweigh the others, lately
-    int64_t writing = 0;      // likewise for writes to the disk
+    int64_t lacks_room = 0;   // likewise for waits for room
     bool stuck = false;       // stays set until the stall ends
   };
 
@@ -65,6 +66,7 @@ class StallJudge {
   Activity previous_;
   std::map<uint64_t, Stall> queues_;  // by executor
   std::map<int, Stall> jobs_;         // by thread
+  std::map<int, Stall> reads_;        // likewise; only those of jobs
   bool wants_states_ = false;
   std::optional<int64_t> stop_samples_;  // negative during the drain delay
 };

@@ -15,6 +15,8 @@ struct HealthReport {
   wantsReports @6 :Bool;       # it doubts its health, and needs the receiver's figures to compare
   wantsSyncs @7 :Bool;         # the receiver should time a sync for that, even if it has nothing to write
   diskExhausted @8 :Bool;      # its disk is so full that it does not even store deletions
+  stageMillis @9 :List(UInt32);  # as syncMillis, for each model::Stage; 0xFFFFFFFF if it has no recent figure
+  linkSlow @10 :Bool;          # it leaves leaderships to others. Earlier releases would take a bit in `impairments` for a fault
 }
 
 # The requests of the sender's clients that have ended since its previous such message.

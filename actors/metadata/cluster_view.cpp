@@ -59,8 +59,12 @@ bool ClusterView::can_keep_jobs() const {
   // A drained node may well finish its jobs before it is stopped.
   if (verdict().without(cluster::Impairment::kDrained).gives_up_leaderships()) return false;
   // A leader of an earlier release would run the job too.
-  return std::ranges::all_of(*peers.snapshot(), [](const auto& peer) {
-    return !peer.second.connection || (peer.second.features() & cluster::kReadsJobLeases) != 0;
+  return all_peers_have(cluster::kReadsJobLeases);
+}
+
+bool ClusterView::all_peers_have(uint64_t feature) const {
+  return std::ranges::all_of(*peers.snapshot(), [feature](const auto& peer) {
+    return !peer.second.connection || (peer.second.features() & feature) != 0;
   });
 }
 
@@ -91,8 +95,8 @@ net::LinkIdentity ClusterView::identity() const {
   identity.formats_min = cluster::kLogFormatVersionMin;
   identity.formats_max = config.formats_max;
   identity.active_version = current ? current->active_version : cluster::kLogFormatVersionMin;
-  identity.features =
-      api::wire::kReadsIndexWrites | cluster::kReadsStatements | cluster::kReadsHealthReports | cluster::kReadsJobLeases;
+  identity.features = api::wire::kReadsIndexWrites | cluster::kReadsStatements | cluster::kReadsHealthReports |
+                      cluster::kReadsJobLeases | cluster::kReadsLinkSlow;
   identity.version = config.cluster->version;
   return identity;
 }

@@ -70,6 +70,9 @@ class ClusterView {
   // Any node, whether this one or a peer.
   bool is_up(model::NodeId node) const { return node == self() || peers.of(node)->connection; }
   cluster::Verdict verdict_of(model::NodeId node) const { return node == self() ? verdict() : peers.of(node)->verdict(); }
+  bool is_link_slow(model::NodeId node) const { return node == self() ? link_slow_.load() : peers.of(node)->health.link_slow; }
+  // `feature` is a bit of net::LinkIdentity::features. Only connected peers count.
+  bool all_peers_have(uint64_t feature) const;
   std::optional<cluster::DiskUsage> disk_of(model::NodeId node) const;
   // Only nodes that are up, and have measured their load, have one.
   cluster::LoadReports loads() const;
@@ -81,6 +84,8 @@ class ClusterView {
   // Returns whether the verdict has changed.
   bool publish_verdict(cluster::Verdict verdict) { return verdict_.exchange(verdict) != verdict; }
   cluster::Verdict verdict() const;
+  // Slow links are no part of the verdict, because they affect only leaderships. Returns whether the finding has changed.
+  bool publish_link_slow(bool slow) { return link_slow_.exchange(slow) != slow; }
   // As last published, so it may lack damage that was just found. This is cheap enough for each request.
   cluster::Verdict published_verdict() const { return verdict_; }
   // Whether it may go on with jobs of tables that another node leads.
@@ -133,6 +138,7 @@ class ClusterView {
   os::Published<std::optional<cluster::DiskUsage>> disk_;
   os::Published<std::shared_ptr<const cluster::LoadReport>> load_;
   std::atomic<cluster::Verdict> verdict_{cluster::Verdict{}};
+  std::atomic<bool> link_slow_{false};
   std::atomic<bool> reluctant_{false};
   std::atomic<bool> handing_over_{false};
   std::atomic<bool> stopping_{false};

@@ -21,7 +21,7 @@ constexpr int64_t kReturnedNodeWaitMillis = 3'000;  // before a node that came b
 // A partition takes no writes during an election or a transfer, even a failed one, and on saturated nodes each lasts a second or
 // more. If they followed each other directly, the waiting writes would time out. So a leader first serves for this long.
 constexpr int64_t kServeBeforeBalanceMillis = 2'000;
-constexpr uint32_t kStalledSyncMillis = 250;
+constexpr uint32_t kStalledMillis = 250;
 constexpr auto kHandOverTimeout = std::chrono::seconds(2);
 constexpr auto kPrepareStopTimeout = std::chrono::seconds(10);  // well within the time that service managers allow for a stop
 constexpr auto kHandOverPoll = std::chrono::milliseconds(5);
@@ -44,29 +44,32 @@ bool can_take_over(const ClusterView& view, const PartitionPort& port, const clu
 
 // Its disk may be about to be judged, and writes would wait for it meanwhile. Or it may be about to crash again.
 bool is_in_doubt(const PeerState& peer) {
-  return peer.health.sync_ms.value_or(0) >= kStalledSyncMillis || peer.history.on_probation(steady_millis());
+  return peer.health.longest_local_ms() >= kStalledMillis || peer.history.on_probation(steady_millis());
 }
 
 bool may_get_leaderships_back(const PeerState& peer) {
   return peer.connection && steady_millis() - peer.connection->since_millis >= kReturnedNodeWaitMillis &&
-         peer.verdict().sound() && !is_in_doubt(peer);
+         peer.verdict().sound() && !peer.health.link_slow && !is_in_doubt(peer);
 }
 
-// The connected peers whose verdict is better than `verdict`, each with a rank. The lowest rank is the fittest to lead.
-std::map<model::NodeId, std::pair<int, bool>> fitter_peers(const ClusterView& view, cluster::Verdict verdict) {
+// The lower, the fitter a node is to lead. Slow links count less than any cause.
+int unfitness(cluster::Verdict verdict, bool link_slow) { return 2 * verdict.severity() + (link_slow ? 1 : 0); }
+
+// The connected peers whose unfitness is below `own`, each with a rank. The lowest rank is the fittest to lead.
+std::map<model::NodeId, std::pair<int, bool>> fitter_peers(const ClusterView& view, int own) {
   std::map<model::NodeId, std::pair<int, bool>> peers;
   for (const auto all = view.peers.snapshot(); const auto& [id, peer] : *all) {
-    const int severity = peer.verdict().severity();
-    if (peer.connection && severity < verdict.severity()) peers[id] = {severity, is_in_doubt(peer)};
+    const int theirs = unfitness(peer.verdict(), peer.health.link_slow);
+    if (peer.connection && theirs < own) peers[id] = {theirs, is_in_doubt(peer)};
   }
   return peers;
 }
 
-// A successor for everything that is led here, where one has a better verdict than `verdict`.
-LeaderTransfers plan_successors(const ClusterView& view, const GraphHandover& graphs, cluster::Verdict verdict) {
+// A successor for everything that is led here, where one has an unfitness below `own`.
+LeaderTransfers plan_successors(const ClusterView& view, const GraphHandover& graphs, int own) {
   LeaderTransfers transfers;
   const ClusterView::StatePtr state = view.state();
-  const auto ranks = fitter_peers(view, verdict);
+  const auto ranks = fitter_peers(view, own);
   if (!state || ranks.empty()) return transfers;
   const auto beats = [&ranks](model::NodeId node, model::NodeId best) {
     return ranks.contains(node) && (!best || ranks.at(node) < ranks.at(best));
@@ -110,7 +113,7 @@ LeaderTransfers plan_successors_for_stop(const ClusterView& view, GraphHandover&
   const auto deadline = std::chrono::steady_clock::now() + kPrepareStopTimeout;
   while (true) {
     // Any peer that can serve its data is better than an election.
-    LeaderTransfers transfers = plan_successors(view, graphs, {cluster::Impairment::kStorageDamaged});
+    LeaderTransfers transfers = plan_successors(view, graphs, unfitness({cluster::Impairment::kStorageDamaged}, false));
     if (std::chrono::steady_clock::now() >= deadline || postpone_unprepared(transfers, graphs) == 0) return transfers;
     std::this_thread::sleep_for(10 * kHandOverPoll);
   }
@@ -180,12 +183,14 @@ void follow_verdict(ClusterView& view, GraphHandover& graphs) {
   // Broken links are bypassed, so the peers of a node without a majority have none either. When it returns, all are needed in
   // the elections.
   const cluster::Verdict verdict = view.verdict().without(cluster::Impairment::kNoMajority);
-  const bool reluctant = verdict.gives_up_leaderships() && !fitter_peers(view, verdict).empty();
+  const bool link_slow = view.is_link_slow(view.self());
+  const int own = unfitness(verdict, link_slow);
+  const bool reluctant = (verdict.gives_up_leaderships() || link_slow) && !fitter_peers(view, own).empty();
   if (view.set_reluctant(reluctant)) announce_reluctance(view, reluctant);
   // At every step: an election may have brought a leadership back.
   if (!reluctant || view.is_handing_over()) return;
-  LeaderTransfers transfers = plan_successors(view, graphs, verdict);
-  // A drained node still serves well, so it can wait for its successors. A faulty one cannot.
+  LeaderTransfers transfers = plan_successors(view, graphs, own);
+  // A drained or distant node still serves, so it can wait for its successors. A faulty one cannot.
   if (!verdict.without(cluster::Impairment::kDrained).gives_up_leaderships()) postpone_unprepared(transfers, graphs);
   start_transfers(transfers);
 }

@@ -170,6 +170,7 @@ cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterStat
     cluster::NodeSight& seen = sight.nodes[id];
     seen.disk = is_self ? view.disk_of(id) : peer.disk;
     seen.verdict = is_self ? view.verdict() : peer.verdict();
+    seen.link_slow = view.is_link_slow(id);
     if (is_self) seen.vector_memory_bytes = view.config.vector_memory_bytes;
     if (peer.connection) {
       seen.vector_memory_bytes = peer.connection->vector_memory_bytes;

@@ -133,7 +133,7 @@ Job cluster_job(const ClusterView& view, int ticks, Job job) {
 void MetadataActor::start(const JobRuntime& runtime, Parts parts) {
   auto behavior = [runtime, parts = std::move(parts), mailbox = mailbox_](
                       MetadataProtocol::stateful_pointer<JobActorState> self) -> MetadataProtocol::behavior_type {
-    self->state.loop = std::make_unique<JobLoop>(*self, runtime, "metadata", mailbox);
+    self->state.loop = std::make_unique<JobLoop>(*self, runtime, "metadata", mailbox, JobDuration{}, model::Stage::kExecutors);
     JobLoop* loop = self->state.loop.get();
     return metadata_behavior(loop, &loop->own(std::make_unique<MetadataState>(loop->scheduler(), runtime.context, parts)));
   };

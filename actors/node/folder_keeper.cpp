@@ -59,12 +59,16 @@ void FolderKeeper::measure_disk() {
   for (const HeldReplicas::Held& held : view_.replicas.all()) {
     if (held.port) held.port->change_log_bytes = storage_.store->changes().bytes(held.partition);
   }
+  const storage::StripedEngine& engine = storage_.store->items().engine();
+  storage_.figures->set(
+      {engine.levels(), storage_.store->log().levels(), engine.memory_bytes(), engine.would_choose_larger_blocks()});
+  (void)storage_.disk->low();  // the status uses the result
   cluster::DiskUsage disk;
   // This comes first, so that a copy that ends meanwhile is counted twice rather than not at all.
   disk.replica_bytes = held_replica_bytes(view_, is_new_);
   disk.free_bytes = storage_.files->free_bytes(path);
   if (disk.free_bytes == UINT64_MAX) return view_.publish_disk(std::nullopt);
-  const uint64_t for_compactions = disk.free_bytes - std::min(disk.free_bytes, storage_.store->items().engine().spare_bytes());
+  const uint64_t for_compactions = disk.free_bytes - std::min(disk.free_bytes, engine.spare_bytes());
   disk.reserved_bytes = for_compactions + storage_.disk->kept_from_jobs();
   disk.reserved_bytes += update_copy_margin(disk.takes_copies());
   disk.withheld_bytes = disk.reserved_bytes - storage_.disk->kept_from_jobs();

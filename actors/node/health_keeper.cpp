@@ -21,7 +21,8 @@ constexpr int kFiguresValidSamples = 3;
 // The watchdog's samples after which a stuck node no longer counts on its health check.
 constexpr int kCheckOverdueSamples = 8;
 
-void log_verdict(cluster::Verdict verdict, bool stuck) {
+void log_verdict(cluster::Verdict verdict, std::optional<model::Stage> stage) {
+  const bool stuck = stage == model::Stage::kExecutors;
   if (verdict.sound()) return spdlog::info("this node is healthy again");
   std::string causes;
   for (const cluster::ImpairmentRule& rule : cluster::kImpairmentRules) {
@@ -29,7 +30,8 @@ void log_verdict(cluster::Verdict verdict, bool stuck) {
     if (verdict.has(rule.cause)) causes.append(causes.empty() ? "" : ",").append(name);
   }
   const bool faulty = verdict.without(cluster::Impairment::kDrained).gives_up_leaderships();
-  spdlog::log(faulty ? spdlog::level::warn : spdlog::level::info, "this node is impaired causes={}", causes);
+  spdlog::log(faulty ? spdlog::level::warn : spdlog::level::info, "this node is impaired causes={}{}{}", causes,
+              stage ? " stage=" : "", stage ? model::kStageNames[*stage] : "");
 }
 
 // The last Append may have been turned away long ago, and a snapshot may have brought its entries since. A replica that needs a
@@ -51,7 +53,7 @@ HealthKeeper::HealthKeeper(ClusterView& view, const NodeStorage& storage, NodeHe
       graphs_(graphs),
       guard_(guard),
       drain_(view, storage),
-      syncs_(storage) {
+      meter_(storage) {
   if (!drain_.drained()) return;
   spdlog::info("this node stays drained until `stator cluster undrain`");
   view_.publish_verdict(cluster::Verdict{cluster::Impairment::kDrained});
@@ -68,38 +70,49 @@ std::vector<Job> HealthKeeper::jobs() {
 
 // If the metadata actor or its ticker is stuck, nobody hands the leaderships over, and the link's heartbeats keep resting groups
 // from electing. Then the node leaves its peers, as if it had died.
-void HealthKeeper::report_stall(const std::string& executors) {
-  stuck_executors_.set(executors);
+void HealthKeeper::report_stalls(const os::Stalls& stalls) {
+  stalls_.set(stalls);
   const bool overdue = ++reports_since_check_ > kCheckOverdueSamples;
   net::Mesh* link = view_.link();
   if (link == nullptr) return;
-  const bool isolates = overdue && !executors.empty();
+  const bool isolates = overdue && !stalls.stuck.empty();
   if (isolates && !isolated_) link->set_peers({});
   if (std::exchange(isolated_, isolates) && !isolates) view_.request_reconnect();
 }
 
 void HealthKeeper::stop() {
   drain_.stop();
-  syncs_.stop();
+  meter_.stop();
 }
 
 void HealthKeeper::check() {
-  const cluster::HealthSample sample = take_sample();
-  cluster::HealthReport own = judge_.judge(sample);
+  const auto stalls = stalls_.get();
+  cluster::Judgement judgement = judge_.judge(take_sample(*stalls));
+  cluster::HealthReport& own = judgement.report;
+  own.link_slow &= view_.all_peers_have(cluster::kReadsLinkSlow);  // others would keep giving the leaderships back
   own.disk_exhausted = storage_.disk->was_exhausted();
   // Draining is a preference. If every other node has failed since, clients are better served here than nowhere.
   const bool last_resort = own.verdict.has(cluster::Impairment::kDrained) && view_.metadata.confirmed && view_.has_majority() &&
                            !other_node_takes_clients(view_);
   health_.set_sheds_clients(!(last_resort ? own.verdict.without(cluster::Impairment::kDrained) : own.verdict).takes_clients());
+  sick_stage_ = judgement.stage;
   const bool changed = view_.publish_verdict(own.verdict);
   if (view_.alone()) return;
   send_reports(own);
   follow_full_disks();
   if (changed) {
-    log_verdict(own.verdict, sample.facts.has(cluster::Impairment::kDiskHung));
+    log_verdict(own.verdict, judgement.stage);
     reports_.send_all(std::nullopt);
   }
-  syncs_.refresh(own.wants_syncs || std::ranges::any_of(sample.peers, &cluster::HealthReport::wants_syncs));
+  if (view_.publish_link_slow(own.link_slow)) {
+    spdlog::info(own.link_slow ? "the links of this node are slow or lose packets, so it leaves its leaderships to others"
+                               : "the links of this node are no longer slow");
+  }
+  // A stage that is in use may be slow without standing still.
+  for (const model::Stage stage : {model::Stage::kReading, model::Stage::kApplying})
+    judgement.doubted[stage] |= stalls->pending[stage] != 0;
+  judgement.doubted[model::Stage::kReading] |= storage_.observer.take_failed_reads();
+  meter_.refresh(judgement.doubted);
   follow_verdict(view_, graphs_);
   release_waiting_requests(own.verdict.has(cluster::Impairment::kDiskHung));
 }
@@ -114,7 +127,7 @@ void HealthKeeper::follow_full_disks() {
   may_restrict_room_ = any_full || view_.peers.snapshot() != peers;
 }
 
-cluster::HealthSample HealthKeeper::take_sample() {
+cluster::HealthSample HealthKeeper::take_sample(const os::Stalls& stalls) {
   using cluster::Impairment;
   cluster::HealthSample sample;
   sample.facts.set(Impairment::kDrained, drain_.drained());
@@ -126,17 +139,14 @@ cluster::HealthSample HealthKeeper::take_sample() {
     sample.unopened_secrets = users->unopened_secrets();
     sample.facts.set(Impairment::kKeysUnusable, users->opens_no_secret());
   }
+  sample_stages(stalls, sample);
   if (view_.alone()) return sample;
   if (sample.facts.has(Impairment::kDiskFull))
     sample.facts.set(Impairment::kReplicasPaused, std::ranges::any_of(view_.replicas.all(), has_paused));
-  // Peers of every release know what to do about a hung disk, and a stuck node needs the same.
-  sample.facts.set(Impairment::kDiskHung, !stuck_executors().empty());
   view_.peers.age_health_reports();
   for (const auto peers = view_.peers.snapshot(); const auto& [id, peer] : *peers) {
     if (peer.health_age <= kFiguresValidSamples) sample.peers.push_back(peer.health);
   }
-  sample.sync_ms = syncs_.latest_ms();
-  sample.waiting_ms = syncs_.waiting_ms();
   // Until its state is confirmed a node is still starting, which is no fault, and it knows no users.
   const MetadataGroup& metadata = view_.metadata;
   if (!metadata.confirmed) return sample;
@@ -147,9 +157,26 @@ cluster::HealthSample HealthKeeper::take_sample() {
   return sample;
 }
 
+void HealthKeeper::sample_stages(const os::Stalls& stalls, cluster::HealthSample& sample) const {
+  using enum model::Stage;
+  sample.stages = meter_.sample();
+  for (const model::Stage stage : model::kStages)
+    sample.stages[stage].waiting_ms = std::max(sample.stages[stage].waiting_ms, stalls.waiting_ms[stage]);
+  sample.reads_in_flight = stalls.pending[kReading];
+  // A full disk is a cause of its own, with which the node keeps its clients.
+  if (sample.facts.has(cluster::Impairment::kDiskFull)) sample.stages[kApplying] = {.step_ms = 0};
+
+  const net::Mesh* link = view_.link();
+  const uint32_t round_trip_ms = link != nullptr ? link->stats().round_trip_ms.load() : net::LinkStats::kUnknownMillis;
+  if (round_trip_ms == net::LinkStats::kUnknownMillis) return;
+  sample.stages[kLink].step_ms = round_trip_ms;
+  sample.link_arrival_ms = link->stats().arrival_ms;
+}
+
 // A cluster in which all is well sends nothing. The end of a fault is repeated, in case a connection breaks at that moment.
 void HealthKeeper::send_reports(const cluster::HealthReport& own) {
-  broadcasts_left_ = !own.verdict.sound() || own.wants_reports ? kFiguresValidSamples : std::max(broadcasts_left_ - 1, 0);
+  const bool has_news = !own.verdict.sound() || own.link_slow || own.wants_reports;
+  broadcasts_left_ = has_news ? kFiguresValidSamples : std::max(broadcasts_left_ - 1, 0);
   for (const auto peers = view_.peers.snapshot(); const auto& [id, peer] : *peers) {
     // If the queue is full, the next report takes the place of this one.
     if (peer.connection && (broadcasts_left_ != 0 || peer.health.wants_reports))

@@ -3,14 +3,15 @@
 #pragma once
 
 #include <atomic>
-#include <string>
+#include <optional>
 #include <vector>
 
 #include "actors/metadata/graph_handover.h"
 #include "actors/node/agreement_check.h"
 #include "actors/node/leader_reports.h"
 #include "actors/node/node_drain.h"
-#include "actors/node/sync_meter.h"
+#include "actors/node/node_problems.h"
+#include "actors/node/stage_meter.h"
 #include "cluster/metadata/health_judge.h"
 #include "os/published.h"
 
@@ -27,10 +28,10 @@ class HealthKeeper {
                LeaderReports& reports, GraphHandover& graphs, const net::AccessGuard* guard);
 
   std::vector<Job> jobs();
-  // For the watchdog's thread; as Node::report_stall().
-  void report_stall(const std::string& executors);
-  // Any thread. Empty unless the node is stuck.
-  std::string stuck_executors() const { return *stuck_executors_.get(); }
+  // For the watchdog's thread; as Node::report_stalls().
+  void report_stalls(const os::Stalls& stalls);
+  // Any thread.
+  Symptoms symptoms() const { return {*stalls_.get(), sick_stage_}; }
   NodeDrain& drain() { return drain_; }
   // Call it after the metadata actor has stopped, and before the store closes.
   void stop();
@@ -38,7 +39,8 @@ class HealthKeeper {
  private:
   void check();
   void follow_full_disks();
-  cluster::HealthSample take_sample();
+  cluster::HealthSample take_sample(const os::Stalls& stalls);
+  void sample_stages(const os::Stalls& stalls, cluster::HealthSample& sample) const;
   void send_reports(const cluster::HealthReport& own);
   void release_waiting_requests(bool hung);
 
@@ -50,15 +52,16 @@ class HealthKeeper {
   GraphHandover& graphs_;
   const net::AccessGuard* const guard_;
   NodeDrain drain_;
-  SyncMeter syncs_;
+  StageMeter meter_;
   cluster::HealthJudge judge_;
   int broadcasts_left_ = 0;
   int64_t hung_samples_ = 0;
   bool may_restrict_room_ = false;
 
-  std::atomic<int> reports_since_check_{0};  // calls of report_stall()
+  std::atomic<int> reports_since_check_{0};  // calls of report_stalls()
   bool isolated_ = false;                    // belongs to the watchdog's thread
-  os::Published<std::string> stuck_executors_;
+  os::Published<os::Stalls> stalls_;
+  std::atomic<std::optional<model::Stage>> sick_stage_{std::nullopt};
 };
 
 }  // namespace stator::actors

@@ -318,11 +318,11 @@ monitoring::Problems Node::problems() const {
     const std::string self = monitoring::node_subject(id().value);
     problems.push_back(make_problem(monitoring::ProblemKind::kNotServing, self, self + " " + p.bootstrap->why_not_joined()));
   }
-  add_node_problems(p.view, p.storage, *p.board, p.keeper->stuck_executors(), problems);
+  add_node_problems(p.view, p.storage, *p.board, p.keeper->symptoms(), problems);
   return problems;
 }
 
-void Node::report_stall(const std::string& executors) { parts_->keeper->report_stall(executors); }
+void Node::report_stalls(const os::Stalls& stalls) { parts_->keeper->report_stalls(stalls); }
 bool Node::forwards() const { return !parts_->view.alone(); }
 bool Node::ready() const { return parts_->health.ready(); }
 bool Node::routable() const { return parts_->health.routable(); }

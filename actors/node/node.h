@@ -21,6 +21,7 @@
 #include "monitoring/problems.h"
 #include "net/admin/cluster_document.h"
 #include "net/gateway/dispatcher.h"
+#include "os/stalls.h"
 
 namespace stator::monitoring {
 class Metrics;
@@ -68,9 +69,8 @@ class Node final : public net::Dispatcher {
   // About the requests that are served here.
   const KeyInsights& insights() const;
 
-  // The watchdog calls this four times a second, and not after stop() has begun. `executors` names those that are stuck, and is
-  // empty if none is. A stuck node gives up its leaderships. Does not block.
-  void report_stall(const std::string& executors);
+  // The watchdog calls this four times a second, and not after stop() has begun. Does not block.
+  void report_stalls(const os::Stalls& stalls);
 
   // Before stop(), while requests are still answered. Triggers get three seconds to end their deliveries, then other nodes get
   // two to take over what is led here. With point-in-time recovery, the latter is left to requests_ended().

@@ -81,9 +81,10 @@ monitoring::LevelStats level_stats(const std::vector<storage::Engine::Level>& le
 }
 
 void count_storage(monitoring::Metrics& metrics, const NodeStorage& storage, monitoring::Scrape& out) {
-  out.gauge("stator_disk_full", "1 while writes are refused because less than the reserve is free.", storage.disk->low());
-  metrics.set_levels(monitoring::Database::kLog, level_stats(storage.store->log().levels()));
-  metrics.set_levels(monitoring::Database::kItems, level_stats(storage.store->items().engine().levels()));
+  out.gauge("stator_disk_full", "1 while writes are refused because less than the reserve is free.", storage.disk->was_low());
+  const auto figures = storage.figures->get();
+  metrics.set_levels(monitoring::Database::kLog, level_stats(figures->log_levels));
+  metrics.set_levels(monitoring::Database::kItems, level_stats(figures->item_levels));
 }
 
 void count_impairments(cluster::Verdict verdict, monitoring::Scrape& out) {
@@ -141,7 +142,7 @@ void count_memory_use(const NodeStorage& storage, monitoring::Scrape& out) {
       of("regions", memory.regions->budget()),
       {"background", memory.background->used(), memory.shares.background},
       {"vectors", storage.vectors->totals().bytes, memory.shares.vectors},
-      {"storage", storage.store->items().engine().memory_bytes(), memory.shares.storage}};
+      {"storage", storage.figures->get()->memory_bytes, memory.shares.storage}};
   auto& uses = out.gauges("stator_memory_used_bytes", "Memory that is held or reserved for this purpose.", {"purpose"});
   for (const auto& [purpose, used, share] : purposes) uses.add({purpose}, static_cast<double>(used));
   auto& shares = out.gauges("stator_memory_share_bytes", "Memory that is planned for this purpose.", {"purpose"});

@@ -48,7 +48,7 @@ void add_full_disk(const ClusterView& view, const NodeStorage& storage, Problems
 void add_local_problems(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
   if (const auto damage = storage.observer.damage())
     add_about_node(ProblemKind::kStorageDamaged, view.self(), " has damaged data: " + *damage, problems);
-  if (storage.disk->low()) add_full_disk(view, storage, problems);
+  if (storage.disk->was_low()) add_full_disk(view, storage, problems);
   if (view.clock.is_skewed())
     add_about_node(ProblemKind::kClockSkewed, view.self(), " leads nothing: its clock is more than a second off", problems);
 }
@@ -72,11 +72,11 @@ void add_lack_of_vector_memory(const ClusterView& view, const NodeStorage& stora
 
 // The open tables serve as a sample of the others. Files that nobody reads need no memory, so the cache must be full too.
 void add_lack_of_storage_memory(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
-  const storage::StripedEngine& engine = storage.store->items().engine();
-  const storage::TableCache& cache = engine.table_cache();
+  const storage::TableCache& cache = storage.store->items().engine().table_cache();
   const uint64_t open = cache.tables(), bytes = cache.bytes(), bytes_max = cache.bytes_max();
   uint64_t files = 0;
-  for (const storage::Engine::Level& level : engine.levels()) files += level.files;
+  for (const auto figures = storage.figures->get(); const storage::Engine::Level& level : figures->item_levels)
+    files += level.files;
   if (open == 0 || files <= open + open / 10) return;
   const std::string text = " keeps only " + std::to_string(open) + " of its " + std::to_string(files) + " storage files open";
   const auto megabytes = [](uint64_t size) { return std::to_string(size >> 20U) + " MB"; };
@@ -90,7 +90,7 @@ void add_lack_of_storage_memory(const ClusterView& view, const NodeStorage& stor
 }
 
 void add_small_blocks(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
-  if (!storage.store->items().engine().would_choose_larger_blocks()) return;
+  if (!storage.figures->get()->has_small_blocks) return;
   add_about_node(ProblemKind::kStorageBlocksSmall, view.self(), " has outgrown the block size that it chose at its start",
                  problems);
 }
@@ -118,18 +118,42 @@ void add_collection_problems(const ClusterView& view, const cluster::ClusterStat
   }
 }
 
+struct StageFault {
+  const char* hung;
+  const char* slow = "";
+};
+constexpr model::PerStage<StageFault> kStageFaults{{{
+    {"its disk completes no syncs", "its disk is much slower than those of its peers"},
+    {"its reads from the disk hang or fail", "its disk reads much slower than those of its peers"},
+    {"it cannot store items, because its disk completes no writes or has no inodes left",
+     "its disk stores items much slower than those of its peers"},
+    {"its threads finish no work"},
+    {""},  // a slow link is no impairment
+}}};
+
 // The other causes in a verdict have kinds of their own.
-void add_impairments(const ClusterView& view, const std::string& stuck_executors, Problems& problems) {
+void add_impairments(const ClusterView& view, const Symptoms& symptoms, Problems& problems) {
   using enum cluster::Impairment;
   const cluster::Verdict verdict = view.verdict();
   if (verdict.has(kDrained)) add_about_node(ProblemKind::kNodeDrained, view.self(), " is drained", problems);
-  const bool stuck = !stuck_executors.empty();
-  std::string causes = stuck ? "it is stuck, with no progress in " + stuck_executors : "";
+  if (view.is_link_slow(view.self()))
+    add_about_node(ProblemKind::kLinkSlow, view.self(),
+                   " leaves leaderships to others, because its links are slow or lose packets", problems);
+  if (!symptoms.stalls.background.empty())
+    add_about_node(ProblemKind::kWorkStalled, view.self(), " makes no progress in " + symptoms.stalls.background, problems);
+  const bool stuck = !symptoms.stalls.stuck.empty();
+  std::string causes = stuck ? "it is stuck, with no progress in " + symptoms.stalls.stuck : "";
   const auto add = [&](cluster::Impairment cause, const char* text) {
     if (verdict.has(cause)) causes.append(causes.empty() ? "" : ", and ").append(text);
   };
-  if (!stuck) add(kDiskHung, "its disk completes no syncs");
-  add(kDiskSlow, "its disk is much slower than those of its peers");
+  // A stuck node names the stage even if it has no peers to compare with, or they share its fault.
+  const StageFault& fault = kStageFaults[symptoms.stage.value_or(model::Stage::kExecutors)];
+  if (stuck && symptoms.stage.value_or(model::Stage::kExecutors) != model::Stage::kExecutors) {
+    causes.append(", and ").append(verdict.has(kDiskSlow) ? fault.slow : fault.hung);
+  } else if (!stuck) {
+    add(kDiskHung, fault.hung);
+    add(kDiskSlow, fault.slow);
+  }
   add(kMetadataStale, "its copy of the metadata is out of date");
   // The comparison of settings names the missing key, so the same mistake is not listed twice.
   const auto settings =
@@ -268,10 +292,10 @@ void add_failing_jobs(const ClusterView& view, const JobBoard& board, Problems& 
 
 }  // namespace
 
-void add_node_problems(const ClusterView& view, const NodeStorage& storage, const JobBoard& board,
-                       const std::string& stuck_executors, Problems& problems) {
+void add_node_problems(const ClusterView& view, const NodeStorage& storage, const JobBoard& board, const Symptoms& symptoms,
+                       Problems& problems) {
   add_local_problems(view, storage, problems);
-  add_impairments(view, stuck_executors, problems);
+  add_impairments(view, symptoms, problems);
   add_waiting_work(view, storage, problems);
   add_lack_of_vector_memory(view, storage, problems);
   add_lack_of_storage_memory(view, storage, problems);

@@ -11,6 +11,7 @@
 #include "actors/replica/snapshot_service.h"
 #include "cluster/wire/init_messages.h"
 #include "os/background_budget.h"
+#include "os/published.h"
 #include "os/work_waits.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/applier.h"
@@ -20,6 +21,15 @@
 #include "storage/vectors/vector_caches.h"
 
 namespace stator::actors {
+
+// LevelDB holds its lock during some calls to the disk, and the status of a node must not hang with that disk. So FolderKeeper
+// asks for these figures once a second.
+struct StoreFigures {
+  std::vector<storage::Engine::Level> item_levels;
+  std::vector<storage::Engine::Level> log_levels;
+  uint64_t memory_bytes = 0;
+  bool has_small_blocks = false;
+};
 
 // The members are set by open(), before other threads use them, and cleared by close().
 class NodeStorage {
@@ -64,6 +74,7 @@ class NodeStorage {
   const std::shared_ptr<NodeMemory> memory;
   const std::shared_ptr<os::BackgroundBudget> background = std::make_shared<os::BackgroundBudget>();
   const std::unique_ptr<os::WorkWaits> waits = std::make_unique<os::WorkWaits>();
+  const std::unique_ptr<os::Published<StoreFigures>> figures = std::make_unique<os::Published<StoreFigures>>();
   std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
   storage::FileSystem* files = nullptr;            // the one below the store
   std::unique_ptr<storage::Store> store;

@@ -26,7 +26,10 @@ class StoreObserver final : public storage::StorageObserver {
   bool damaged() const { return damaged_.load(std::memory_order_acquire); }
   // The damaged table files of items/. Empty if there is other damage too, or none.
   std::set<std::string> damaged_tables() const;
+  // Whether the disk has returned an error for a read since the previous call.
+  bool take_failed_reads() const { return has_failed_reads_.exchange(false, std::memory_order_relaxed); }
 
+  void read_failed() override { has_failed_reads_.store(true, std::memory_order_relaxed); }
   void log_sync(double seconds, uint64_t submissions, uint64_t entries, uint64_t bytes) override;
   void handle_failed(const char* part, const storage::Error& why) override;
   void damage_found(const storage::Error& damage) override;
@@ -45,6 +48,7 @@ class StoreObserver final : public storage::StorageObserver {
   const bool replicated_;
   std::atomic<bool> failed_{false};
   std::atomic<bool> damaged_{false};
+  mutable std::atomic<bool> has_failed_reads_{false};
   struct Findings {
     std::string failure;         // the first
     std::string damage;          // the first

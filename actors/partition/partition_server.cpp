@@ -158,7 +158,7 @@ PartitionServer::PartitionServer(storage::ItemStore& items, DiskGuard& disk, Thr
       streams_(streams),
       vectors_(searches.vectors),
       searchers_("search", searches.threads, kWaitingSearchesPerThread * searches.threads, *streams.readers) {
-  searchers_.expect_long_jobs("search");
+  searchers_.expect_long_jobs("search", model::Stage::kExecutors);
 }
 
 void PartitionServer::stop_searches() {

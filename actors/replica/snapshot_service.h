@@ -28,7 +28,7 @@ class SnapshotService {
         budget_(budget),
         waits_(waits),
         window_bytes_(std::min<uint64_t>(window_bytes, storage::kSnapshotWindowBytesMax)) {
-    thread_.expect_long_jobs("snapshots");
+    thread_.expect_long_jobs("snapshots", os::Executor::kBackground);
   }
 
   os::BackgroundBudget* budget() const { return budget_; }

@@ -28,8 +28,8 @@ void JobMailbox::stop() {
 }
 
 JobLoop::JobLoop(caf::scheduled_actor& self, const JobRuntime& runtime, std::string name, std::shared_ptr<JobMailbox> mailbox,
-                 JobDuration resolution)
-    : mailbox_(std::move(mailbox)), resolution_(resolution), executor_(name, os::Executor::Backlog::kWhileBusy) {
+                 JobDuration resolution, std::optional<model::Stage> stage)
+    : mailbox_(std::move(mailbox)), resolution_(resolution), executor_(name, os::Executor::Backlog::kWhileBusy, stage) {
   storage::name_this_thread(name.c_str());
   // CAF would end only this actor, and the node would go on without its jobs.
   self.set_exception_handler([](std::exception_ptr& exception) -> caf::error {

@@ -6,6 +6,7 @@
 #include <condition_variable>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -63,7 +64,7 @@ class JobMailbox {
 class JobLoop {
  public:
   JobLoop(caf::scheduled_actor& self, const JobRuntime& runtime, std::string name, std::shared_ptr<JobMailbox> mailbox,
-          JobDuration resolution = {});
+          JobDuration resolution = {}, std::optional<model::Stage> stage = os::Executor::kBackground);
   ~JobLoop();
 
   Scheduler& scheduler() { return *scheduler_; }

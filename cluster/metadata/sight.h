@@ -25,6 +25,7 @@ struct NodeSight {
   uint64_t vector_memory_bytes = 0;              // 0: none, or not known
   std::optional<DiskUsage> disk = std::nullopt;  // empty if the node does not report one
   bool awaits_report = false;                    // it has just connected, so `disk` is not known yet
+  bool link_slow = false;                        // it holds replicas like any other, but leads nothing
 };
 
 struct Sight {

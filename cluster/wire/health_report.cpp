@@ -1,37 +1,62 @@
 // The bodies of frames of the kinds FrameKind::kHealth, kLateRequests and kJobLeases.
 #include "cluster/wire/health_report.h"
 
+#include <algorithm>
+
 #include "cluster/log/body_codec.h"
 #include "schemas/health.capnp.h"
 
 namespace stator::cluster {
+namespace {
+
+constexpr uint32_t kNoStageFigure = UINT32_MAX;
+
+}  // namespace
+
+uint32_t HealthReport::longest_local_ms() const {
+  uint32_t longest = 0;
+  for (const model::Stage stage : model::kStages) {
+    if (stage != model::Stage::kLink) longest = std::max(longest, stage_ms[stage].value_or(0));
+  }
+  return longest;
+}
 
 std::string encode_health_report(const HealthReport& report) {
-  capnp::MallocMessageBuilder message(8);
+  capnp::MallocMessageBuilder message(16);
   auto out = message.initRoot<schemas::HealthReport>();
   out.setImpairments(report.verdict.bits());
-  out.setSyncKnown(report.sync_ms.has_value());
-  out.setSyncMillis(report.sync_ms.value_or(0));
+  out.setSyncKnown(report.stage_ms[model::Stage::kLog].has_value());
+  out.setSyncMillis(report.stage_ms[model::Stage::kLog].value_or(0));
+  auto figures = out.initStageMillis(model::kStages.size());
+  for (unsigned i = 0; i < figures.size(); ++i) figures.set(i, report.stage_ms.values[i].value_or(kNoStageFigure));
   out.setMetadataIndex(report.metadata_index);
   out.setUnopenedSecrets(report.unopened_secrets);
   out.setHungSeconds(report.hung_seconds);
   out.setWantsReports(report.wants_reports);
   out.setWantsSyncs(report.wants_syncs);
   out.setDiskExhausted(report.disk_exhausted);
+  out.setLinkSlow(report.link_slow);
   return flatten(message);
 }
 
 model::Result<HealthReport, WireError> decode_health_report(std::string_view body) {
   return decode_body<HealthReport>(body, WireError{}, [](BodyReader& reader) -> model::Result<HealthReport, WireError> {
     const auto in = reader.root<schemas::HealthReport>();
+    model::PerStage<std::optional<uint32_t>> stage_ms;
+    const auto figures = in.getStageMillis();
+    for (unsigned i = 0; i < std::min<size_t>(figures.size(), model::kStages.size()); ++i) {
+      if (figures[i] != kNoStageFigure) stage_ms.values[i] = figures[i];
+    }
+    if (in.getSyncKnown()) stage_ms[model::Stage::kLog] = in.getSyncMillis();
     return HealthReport{.verdict = Verdict::from_bits(in.getImpairments()),
-                        .sync_ms = in.getSyncKnown() ? std::optional(in.getSyncMillis()) : std::nullopt,
+                        .stage_ms = stage_ms,
                         .metadata_index = in.getMetadataIndex(),
                         .unopened_secrets = in.getUnopenedSecrets(),
                         .hung_seconds = in.getHungSeconds(),
                         .wants_reports = in.getWantsReports(),
                         .wants_syncs = in.getWantsSyncs(),
-                        .disk_exhausted = in.getDiskExhausted()};
+                        .disk_exhausted = in.getDiskExhausted(),
+                        .link_slow = in.getLinkSlow()};
   });
 }
 

@@ -10,6 +10,7 @@
 
 #include "cluster/wire/request_wire.h"
 #include "cluster/wire/verdict.h"
+#include "model/stage.h"
 #include "model/work.h"
 
 namespace stator::cluster {
@@ -18,16 +19,22 @@ namespace stator::cluster {
 inline constexpr uint64_t kReadsHealthReports = 64;
 // Another such bit: the node leaves a job to the peer that announces a lease for it.
 inline constexpr uint64_t kReadsJobLeases = 2048;
+// Another: the node gives no leaderships back to a peer whose links are slow.
+inline constexpr uint64_t kReadsLinkSlow = 4096;
 
 struct HealthReport {
   Verdict verdict = {};
-  std::optional<uint32_t> sync_ms = std::nullopt;
+  model::PerStage<std::optional<uint32_t>> stage_ms = {};  // earlier releases send only that of the log
   uint64_t metadata_index = 0;
   uint32_t unopened_secrets = 0;
   uint32_t hung_seconds = 0;
   bool wants_reports = false;
   bool wants_syncs = false;
   bool disk_exhausted = false;
+  bool link_slow = false;
+
+  // The figure of the slowest stage within the node.
+  uint32_t longest_local_ms() const;
   bool operator==(const HealthReport&) const = default;
 };
 

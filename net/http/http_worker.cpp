@@ -145,9 +145,11 @@ void HttpWorker::start() {
     const std::string name = shared_->thread_name + "-" + std::to_string(index_);
     pthread_setname_np(pthread_self(), name.c_str());
     // A side thread is there for long work, and no client waits for a slow page of the admin port.
-    const bool may_be_slow = index_ >= shared_->threads || shared_->thread_name == "admin";
+    const bool is_admin = shared_->thread_name == "admin";
+    const bool may_be_slow = index_ >= shared_->threads || is_admin;
     if (!may_be_slow) os::shorten_time_slice();
-    os::Executor executor(name, may_be_slow ? os::Executor::Backlog::kReported : os::Executor::Backlog::kWhileBusy);
+    os::Executor executor(name, may_be_slow ? os::Executor::Backlog::kReported : os::Executor::Backlog::kWhileBusy,
+                          is_admin ? os::Executor::kBackground : model::Stage::kExecutors);
     const os::RunningJob running(executor);
     run();
     t_mailbox = nullptr;

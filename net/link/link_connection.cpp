@@ -217,6 +217,8 @@ void LinkConnection::on_read(const error_code& error, size_t bytes) {
   if (state_ != State::kClosed) read();
 }
 
+std::chrono::milliseconds LinkConnection::age_of_input() { return input_age(socket_.tcp().native_handle()).age; }
+
 void LinkConnection::take(LinkMessage message) {
   switch (message.header.kind) {
     case kRefusal:
@@ -236,6 +238,8 @@ void LinkConnection::take(LinkMessage message) {
           queue_.set_heartbeat(std::move(answer));
         }
         flush();
+      } else {
+        owner_.on_heartbeat_response(*this, message.header.correlation);
       }
       return;
     default:

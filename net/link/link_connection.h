@@ -47,6 +47,7 @@ class LinkConnectionOwner {
   virtual void on_read_finished() {}
   // What the other side's wall clock showed when it sent a heartbeat. Microseconds since 1970.
   virtual void on_clock(LinkConnection& connection, uint64_t wall_clock_micros) = 0;
+  virtual void on_heartbeat_response(LinkConnection& /*connection*/, uint64_t /*correlation*/) {}
   // Its gauge asked to be told, and nothing waits any more.
   virtual void on_drained(LinkConnection& connection) = 0;
   virtual void on_closed(const std::shared_ptr<LinkConnection>& connection) = 0;
@@ -112,6 +113,8 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   bool is_looking_up() const { return lookup_began_.has_value(); }
   std::chrono::steady_clock::duration lookup_time() const { return lookup_time_; }
   LinkTime last_heard() const { return heard_; }
+  // The time since the kernel last received bytes.
+  std::chrono::milliseconds age_of_input();
   // Since when the other side takes no byte of what waits; nothing: it does.
   std::optional<LinkTime> blocked_since() const;
   // The process stood still for so long, until now: nobody else is to blame.

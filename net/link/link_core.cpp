@@ -149,6 +149,8 @@ void LinkCore::sweep() {
   sweep_accepted(now);
   sweep_peers(now);
   sweep_calls(now);
+  stats_.round_trip_ms = median_delay_ms(&Peer::round_trips);
+  stats_.arrival_ms = median_delay_ms(&Peer::arrivals);
   handler_.tick(now);
   schedule_sweep(steady_clock::now());  // after a slow sweep, messages get their turn before the next one
 }

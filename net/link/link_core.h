@@ -26,6 +26,7 @@
 #include "net/link/link_log.h"
 #include "net/link/link_mailbox.h"
 #include "net/link/link_resolver.h"
+#include "net/link/recent_delays.h"
 #include "net/link/link_session.h"
 #include "net/socket/acceptor.h"
 
@@ -64,6 +65,11 @@ class LinkCore final : public LinkConnectionOwner {
     model::Backoff<> backoff{{}, {}};  // set together with the address
     bool tls_failed = false;  // of the last attempt: the next one is plain, where it may be
     LinkTime heartbeat_at{};
+    // One heartbeat is timed at a time, so that an outage counts once, however many wait behind it.
+    uint64_t timed_heartbeat = 0;  // its correlation; 0: none
+    LinkTime timed_since{};
+    RecentDelays round_trips;
+    RecentDelays arrivals;  // as LinkStats::arrival_ms
     std::shared_ptr<LinkSession> session;  // while it is up
     uint64_t up_boot_epoch = 0;            // of the process that out leads to
     LogLimiter failures;
@@ -88,6 +94,7 @@ class LinkCore final : public LinkConnectionOwner {
   void on_message(const Connection& connection, LinkMessage message) override;
   void on_read_finished() override;
   void on_clock(LinkConnection& connection, uint64_t wall_clock_micros) override;
+  void on_heartbeat_response(LinkConnection& connection, uint64_t correlation) override;
   void on_drained(LinkConnection& connection) override;
   void on_closed(const Connection& connection) override;
 
@@ -123,6 +130,8 @@ class LinkCore final : public LinkConnectionOwner {
   void close_outgoing(Peer& peer, const std::string& why);
   void close_incoming(Peer& peer, const std::string& why);
   void sweep_peers(LinkTime now);
+  static void end_timed_heartbeat(Peer& peer, std::chrono::milliseconds unread);
+  uint32_t median_delay_ms(RecentDelays Peer::* delays) const;
   std::optional<std::string> silence_of(const Peer& peer, LinkTime now) const;
 
   // link_core_messages.cpp

@@ -190,6 +190,7 @@ void LinkCore::incoming_closed(const Connection& connection) {
 // --- Losing
 
 void LinkCore::close_outgoing(Peer& peer, const std::string& why) {
+  if (peer.timed_heartbeat != 0) end_timed_heartbeat(peer, {});  // it has taken at least so long
   // Detached first, so that their ends concern nobody any more.
   for (const Connection& connection : std::exchange(peer.out, {})) {
     if (connection != nullptr) connection->close(Ending::kClosed, why);
@@ -234,6 +235,31 @@ std::optional<std::string> LinkCore::silence_of(const Peer& peer, LinkTime now) 
   return std::nullopt;
 }
 
+// A heartbeat that waits in a queue is replaced by the next one, so the response to a later one counts too.
+void LinkCore::on_heartbeat_response(LinkConnection& connection, uint64_t correlation) {
+  const auto found = peers_.find(connection.expected());
+  if (found == peers_.end()) return;
+  Peer& peer = found->second;
+  if (peer.timed_heartbeat != 0 && correlation >= peer.timed_heartbeat) end_timed_heartbeat(peer, connection.age_of_input());
+}
+
+void LinkCore::end_timed_heartbeat(Peer& peer, std::chrono::milliseconds unread) {
+  const steady_clock::duration taken = steady_clock::now() - peer.timed_since;
+  peer.round_trips.add(taken);
+  peer.arrivals.add(taken - unread);
+  peer.timed_heartbeat = 0;
+}
+
+// A leader waits for a majority, so the farther half of its peers does not matter.
+uint32_t LinkCore::median_delay_ms(RecentDelays Peer::* delays) const {
+  std::vector<uint32_t> millis;
+  for (const auto& [node, peer] : peers_) {
+    if (const auto high = (peer.*delays).high_ms(); high && peer.session != nullptr) millis.push_back(*high);
+  }
+  std::ranges::sort(millis);
+  return millis.empty() ? LinkStats::kUnknownMillis : millis[(millis.size() - 1) / 2];
+}
+
 void LinkCore::sweep_peers(LinkTime now) {
   for (auto& [node, peer] : peers_) {
     if (const auto silence = silence_of(peer, now)) {
@@ -253,7 +279,12 @@ void LinkCore::sweep_peers(LinkTime now) {
       close_incoming(peer, "its other connections did not arrive in time");
     if (peer.address && none_there(peer.out) && now >= peer.dial_at) dial(peer, now);
     if (peer.out[kControl] != nullptr && peer.out[kControl]->up() && now >= peer.heartbeat_at) {
-      peer.out[kControl]->send_heartbeat(mailbox_->next_correlation());
+      const uint64_t correlation = mailbox_->next_correlation();
+      if (peer.timed_heartbeat == 0) {
+        peer.timed_heartbeat = correlation;
+        peer.timed_since = steady_clock::now();
+      }
+      peer.out[kControl]->send_heartbeat(correlation);
       peer.heartbeat_at = now + limits_.heartbeat_interval;
     }
   }

@@ -21,6 +21,11 @@ struct LinkStats {
   Counter peers_up{0};    // times that a peer came up
   Counter peers_lost{0};  // and was lost
   Counter expired_requests{0};
+
+  // RecentDelays::high_ms() of the nearer half of the connected peers, or kUnknownMillis.
+  static constexpr uint32_t kUnknownMillis = UINT32_MAX;
+  std::atomic<uint32_t> round_trip_ms{kUnknownMillis};
+  std::atomic<uint32_t> arrival_ms{kUnknownMillis};  // without the time for which responses waited for this node's own thread
 };
 
 inline void count(LinkStats::Counter& counter, uint64_t by = 1) { counter.fetch_add(by, std::memory_order_relaxed); }

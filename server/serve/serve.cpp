@@ -393,7 +393,7 @@ class ServerProcess {
     });
     home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
     running_ = node_.get();
-    watchdog_.set_listener([this](const std::string& executors) { node_->report_stall(executors); });
+    watchdog_.set_listener([this](const os::Stalls& stalls) { node_->report_stalls(stalls); });
     disk_->set_waiting(config_.disk_reserve_mib != 0);
     console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required(), config_.in_memory});
     publish_ports(config_, api_->port(), *admin_, instance_);

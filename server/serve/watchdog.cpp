@@ -72,8 +72,8 @@ const char* stall_cause_name(os::StallCause cause) {
   switch (cause) {
     case os::StallCause::kCpu:
       return "cpu";
-    case os::StallCause::kDiskRead:
-    case os::StallCause::kDiskWrite:
+    case os::StallCause::kDisk:
+    case os::StallCause::kRoom:
       return "disk";
     case os::StallCause::kUnexplained:
       break;
@@ -87,7 +87,8 @@ const char* stall_cause_name(os::StallCause cause) {
       verdict.exit == os::StallExit::kStuck
           ? "this node exits because it is stuck; start it again, and report this as a bug"
           : std::string("this node exits because it has not stopped in time waits_for=") + stall_cause_name(verdict.cause);
-  spdlog::critical("{}{}", why, verdict.executors.empty() ? "" : " executors=" + verdict.executors);
+  const std::string& executors = verdict.stalls.stuck.empty() ? verdict.stalls.background : verdict.stalls.stuck;
+  spdlog::critical("{}{}", why, executors.empty() ? "" : " executors=" + executors);
   monitoring::flush_standard_error();
   std::_Exit(kStuckExitCode);
 }
@@ -120,17 +121,26 @@ void Watchdog::check() {
   if (judge_.wants_thread_states()) add_thread_states(activity);
   const os::StallVerdict verdict = judge_.judge(std::move(activity));
   if (verdict.exit != os::StallExit::kNone) exit_for(verdict);
-  stuck_ = !verdict.executors.empty();
-  if (std::exchange(logged_, verdict.executors) != verdict.executors) {
+  const os::Stalls& stalls = verdict.stalls;
+  const char* cause = stall_cause_name(verdict.cause);
+  stuck_ = !stalls.stuck.empty();
+  if (stalls.stuck != logged_.stuck) {
     if (stuck_) {
-      spdlog::error("this node is stuck: work waits, and none finishes executors={} waits_for={}", verdict.executors,
-                    stall_cause_name(verdict.cause));
+      spdlog::error("this node is stuck: work waits, and none finishes executors={} waits_for={}", stalls.stuck, cause);
     } else {
       spdlog::info("this node is no longer stuck");
     }
   }
+  if (stalls.background != logged_.background) {
+    if (stalls.background.empty()) {
+      spdlog::info("background work is no longer stalled");
+    } else {
+      spdlog::error("background work is stalled executors={} waits_for={}", stalls.background, cause);
+    }
+  }
+  logged_ = stalls;
   const os::MutexLock lock(mutex_);
-  if (listener_) listener_(verdict.executors);
+  if (listener_) listener_(stalls);
 }
 
 }  // namespace stator::server

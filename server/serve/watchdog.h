@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <functional>
-#include <string>
 #include <thread>
 
 #include "os/mutex.h"
@@ -14,8 +13,8 @@ namespace stator::server {
 
 class Watchdog {
  public:
-  // Is given the names of the stuck executors with each sample, or an empty string. It must not block.
-  using Listener = std::function<void(const std::string& executors)>;
+  // Is called with each sample. It must not block.
+  using Listener = std::function<void(const os::Stalls&)>;
 
   // Construct it before the executors, and after block_stop_signals().
   Watchdog(bool has_peers, unsigned drain_seconds);
@@ -32,7 +31,7 @@ class Watchdog {
 
   const unsigned drain_seconds_;
   os::StallJudge judge_;  // belongs to the thread, as does logged_
-  std::string logged_;
+  os::Stalls logged_;
   std::atomic<bool> stopping_{false};
   std::atomic<bool> stuck_{false};
   os::Mutex mutex_;

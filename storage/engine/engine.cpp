@@ -202,7 +202,7 @@ uint64_t Engine::approximate_bytes(std::string_view from, std::string_view to) c
 
 Error Engine::read_error(const leveldb::Status& status) const {
   Error error = to_error(status, std::string("A read of ") + options_.name + "/ failed", path_);
-  if (is_damage(status)) tell_damage(error, status);
+  is_damage(status) ? tell_damage(error, status) : observer_.read_failed();
   return error;
 }
 

@@ -126,9 +126,9 @@ bool ReaderPool::start_thread(bool permanent) {
 
 ReaderPool::~ReaderPool() { stop(); }
 
-void ReaderPool::expect_long_jobs(const char* name) {
+void ReaderPool::expect_long_jobs(const char* name, std::optional<model::Stage> stage) {
   const std::lock_guard lock(mutex_);
-  executor_.emplace(name, os::Executor::Backlog::kReported);
+  executor_.emplace(name, os::Executor::Backlog::kReported, stage);
   has_long_jobs_ = true;
 }
 
@@ -210,7 +210,7 @@ void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& 
   time_waits();
   lock.unlock();
   {
-    const os::RunningJob running(*executor_);
+    const os::RunningJob running(work == model::WorkClass::kBackground ? background_ : *executor_);
     job.run();
     job.run = nullptr;  // what it holds goes without the lock
   }

@@ -54,9 +54,9 @@ class ReaderPool {
   // stop()s.
   ~ReaderPool();
 
-  // Jobs may take many seconds, so the node is not stuck just because the queue stands still. `name` is for the watchdog's log.
-  // Call it before the first job.
-  void expect_long_jobs(const char* name);
+  // Jobs may take many seconds, so the node is not stuck just because the queue stands still. The arguments are those of
+  // os::Executor. Call it before the first job.
+  void expect_long_jobs(const char* name, std::optional<model::Stage> stage);
 
   // False if the queue refuses the job or the pool has stopped. An accepted job always runs, so it has to check itself whether
   // its ticket has become obsolete. A job must not throw.
@@ -100,6 +100,7 @@ class ReaderPool {
   StorageObserver& observer_;
   ReadBudget budget_;
   std::optional<os::Executor> executor_{std::in_place, thread_name_, os::Executor::Backlog::kReported};
+  os::Executor background_{"background-reader", os::Executor::Backlog::kReported, os::Executor::kBackground};
   bool has_long_jobs_ = false;
   std::unique_ptr<ReaderPool> for_disk_;
 

@@ -69,7 +69,7 @@ WaitingDisk::WaitingDisk(std::unique_ptr<FileSystem> disk, std::string prefix, s
 bool WaitingDisk::waits_for_room(const std::string& name) const {
   if ((errno != ENOSPC && errno != EDQUOT) || !waits_ || !name.starts_with(prefix_)) return false;
   // The pause comes first, so that the node stops taking writes before they could use up the room that is made.
-  const os::DiskCall call(os::DiskUse::kWrite);
+  const os::DiskCall call(os::DiskUse::kRoom);
   std::this_thread::sleep_for(std::chrono::seconds(1));
   make_room_();
   return true;

@@ -1,7 +1,8 @@
-// The two files that a node of a cluster keeps for its health: DIR/stores/PROBE and DIR/stores/DRAINED. The contents of neither
-// are ever read. Each call blocks; one at a time.
+// The probes by which a node of a cluster times its disk, and the mark of a drained node. Their files are in DIR/stores, and
+// their contents are never read. Each call blocks; one of each kind at a time.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "storage/files/env.h"
@@ -11,6 +12,10 @@ namespace stator::storage {
 
 // Writes a few bytes and syncs them, so that the caller can time a disk that has nothing else to do.
 Result<void> probe_disk(FileSystem& files, const std::string& folder);
+// Creates a file, writes to it and removes it. Like the storing of items, this needs an inode and a block, but no sync.
+Result<void> probe_new_file(FileSystem& files, const std::string& folder);
+// Reads random blocks of a database's table files, until one has probably come from the disk and not from the page cache.
+Result<void> probe_reads(FileSystem& files, const std::string& database, uint64_t seed);
 
 // The change is durable when this returns.
 Result<void> set_drain_mark(FileSystem& files, const std::string& folder, bool drained);

@@ -23,6 +23,8 @@ class StorageObserver {
   virtual void items_throttled(double /*seconds*/) {}
   // A queue refused work because it was full: "committer", "applier" or "readers".
   virtual void queue_full(const char* /*queue*/) {}
+  // The disk has returned an error for a read, which says nothing about the data.
+  virtual void read_failed() {}
   // A part of the store can no longer be written (write_latch.h).
   virtual void handle_failed(const char* /*part*/, const Error& /*why*/) {}
   // What was stored is damaged: a read met it, or a scrub. The error names the file or the row. The same damage may be told

@@ -57,6 +57,7 @@ bool Applier::try_apply(ApplyBatch& batch, Applied& applied) {
     } else if (waiting_.empty() || waiting_bytes_ + bytes <= limits_.queue_bytes_max) {
       waiting_.push_back({std::move(batch), std::move(applied), bytes, accepted_++});
       waiting_bytes_ += bytes;
+      ++unapplied_;
       executor_.set_waiting(true);
       if (bytes <= limits_.now_bytes_max) wake_for_small_batches();
       if (waiting_.size() == 1) changed_.notify_one();
@@ -163,7 +164,6 @@ void Applier::take_batch(size_t position, Taken& taken) {
   Waiting next = std::move(waiting_[position]);
   waiting_.erase(waiting_.begin() + static_cast<ptrdiff_t>(position));
   waiting_bytes_ -= next.bytes;
-  executor_.set_waiting(!waiting_.empty());
   taken.bytes += next.bytes;
   const auto [place, first] = taken.newest.try_emplace(next.batch.state.partition, taken.batches.size());
   if (!first) {
@@ -230,7 +230,7 @@ void Applier::run_small_batches() {
     }
     lent_ = true;
     lock.unlock();
-    const os::RunningJob running(executor_);
+    const os::RunningJob running(small_executor_);
     apply(taken);
     run_room_callbacks();
     lock.lock();
@@ -248,10 +248,10 @@ bool Applier::sync_is_due() const {
 
 void Applier::run() {
   // When compactions are behind, LevelDB holds a write until one of them ends.
-  const os::IndirectProgress compactions(executor_, [&engine = items_.engine()] {
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < engine.stripes(); ++i) bytes += engine.stripe(i).env().counters().table_bytes;
-    return bytes;
+  const os::IndirectProgress other_threads(executor_, [this, &engine = items_.engine()] {
+    uint64_t progress = oldest_waiting_.load(std::memory_order_relaxed);
+    for (size_t i = 0; i < engine.stripes(); ++i) progress += engine.stripe(i).env().counters().table_bytes;
+    return progress;
   });
   auto looked_at = std::chrono::steady_clock::now();  // for what is due, where nobody asked
   while (true) {
@@ -316,12 +316,17 @@ void Applier::apply(Taken& taken) {
   for (const ApplyBatch& batch : taken.batches) rows += batch.rows.size();
   const auto begin = std::chrono::steady_clock::now();
   const Result<void> outcome = write(taken.batches);
-  if (outcome) {
-    observer_.items_apply(seconds_since(begin), taken.batches.size(), rows, taken.bytes);
+  if (outcome) observer_.items_apply(seconds_since(begin), taken.batches.size(), rows, taken.bytes);
+  {
     std::lock_guard lock(mutex_);
-    unsynced_bytes_ += taken.bytes;
-    pacer_.wrote(taken.bytes, begin);
-    applied_at_ = std::chrono::steady_clock::now();
+    if (outcome) {
+      unsynced_bytes_ += taken.bytes;
+      pacer_.wrote(taken.bytes, begin);
+      applied_at_ = std::chrono::steady_clock::now();
+    }
+    unapplied_ -= taken.batches.size();
+    executor_.set_waiting(unapplied_ != 0);
+    oldest_waiting_.store(waiting_.empty() ? accepted_ : waiting_.front().number, std::memory_order_relaxed);
   }
   scope_([&] {
     for (const Applied& applied : taken.callbacks) {
@@ -443,7 +448,8 @@ void Applier::fail(const Error& error) {
     if (!failed_ && error.code != ErrorCode::kClosed) failed_ = error;
     waiting.swap(waiting_);
     waiting_bytes_ = 0;
-    executor_.set_waiting(false);
+    unapplied_ -= waiting.size();
+    executor_.set_waiting(unapplied_ != 0);
     syncs.swap(sync_requests_);
   }
   std::unordered_map<PartitionId, bool> told;

@@ -6,6 +6,7 @@
 // While that thread waits for the disk, a second one applies the small batches in the queue, past the large ones of other tables.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <deque>
@@ -128,7 +129,10 @@ class Applier {
   StorageObserver& observer_;
   const std::vector<LogKeeper*> keepers_;
   const CallbackScope scope_;
-  os::Executor executor_{"applier", os::Executor::Backlog::kReported};
+  os::Executor executor_{"applier", os::Executor::Backlog::kReported, model::Stage::kApplying};
+  // Small batches that pass an older one are no progress for it, so their thread has an executor of its own.
+  os::Executor small_executor_{"applier", os::Executor::Backlog::kReported, model::Stage::kApplying};
+  std::atomic<uint64_t> oldest_waiting_{0};  // the number of that batch, as of the last write
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::condition_variable small_may_pass_;
@@ -136,6 +140,7 @@ class Applier {
   std::deque<Waiting> waiting_;                          // by mutex_
   size_t waiting_bytes_ = 0;                             // by mutex_
   uint64_t accepted_ = 0;                                // by mutex_: batches, ever
+  size_t unapplied_ = 0;                                 // by mutex_: batches that wait, or are being applied
   std::deque<SyncRequest> sync_requests_;                // by mutex_
   std::vector<std::function<void()>> waiting_for_room_;  // by mutex_
   std::optional<Error> failed_;                          // by mutex_

@@ -1,11 +1,10 @@
 """A node that runs but cannot serve is named, and the others take over its work."""
 
-import json
 import secrets
 import types
 
 import pytest
-from harness import raw_http, tables
+from harness import tables
 from harness.access import Access
 from harness.drill import Drill
 from harness.nodes import Place
@@ -13,17 +12,13 @@ from harness.slow_disk import HANG_MS, SlowDisk
 from harness.waiting import wait_until
 
 
-def get(nodes, number, path):
-    return raw_http.request(nodes.places[number - 1].admin_port, "GET", path, None, {})
-
-
 def routable(nodes):
-    return {number for number in nodes.numbers if get(nodes, number, "/routable").status == 200}
+    return {number for number in nodes.numbers if nodes.routable(number)}
 
 
 def wait_until_named(nodes, number, cause, words):
     def named():
-        problems = json.loads(get(nodes, number, "/problems").body)["problems"]
+        problems = nodes.problems(number)
         return (
             all(cause in nodes.says(asked)["nodes"][number - 1]["impairments"] for asked in nodes.numbers)
             and nodes.metric(number, f'stator_node_impaired{{cause="{cause}"}}') == 1
@@ -50,6 +45,19 @@ def test_histories_stay_linearizable_while_the_leaders_disk_is_impaired(own_node
                 wait_until(lambda expected=expected: routable(nodes) == expected, f"nodes {expected} are routable")
                 drill.wait_for_progress(100)
             wait_until(lambda: routable(nodes) == {1, 2, 3}, "all nodes are routable again")
+
+
+def test_a_stall_of_all_disks_fails_the_probes_and_moves_no_leadership(own_nodes, tmp_path, checker, progress):
+    disk = SlowDisk(tmp_path / "delay")
+    nodes = own_nodes([Place(tmp_path / f"node-{number}", environment=disk.environment) for number in (1, 2, 3)])
+    drill = Drill(nodes, checker, "all-disks", progress)
+    with drill.running():
+        leader = drill.settled_leader()
+        with disk.delayed(HANG_MS):
+            wait_until(lambda: not routable(nodes), "no node is routable")
+            assert [one["impairments"] for one in nodes.says(leader)["nodes"]] == [[], [], []]
+            assert nodes.leader_of(drill.table) == leader
+        wait_until(lambda: routable(nodes) == {1, 2, 3}, "all nodes are routable again")
 
 
 def test_a_node_with_the_wrong_master_key_takes_no_clients(own_nodes, tmp_path):

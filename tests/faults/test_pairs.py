@@ -21,7 +21,9 @@ from harness.bank import Bank
 from harness.cluster import partitions
 from harness.drill import Drill
 from harness.ledger import Load
+from harness.partial_faults import SICK_DISKS, SICK_LINKS, findings
 from harness.request_timeout import short_request_timeout  # noqa: F401
+from harness.sick_disk import CALLS
 from harness.stream_reader import StreamReader
 from harness.stream_writers import BOTH, Writers, contradiction
 from harness.waiting import wait_until
@@ -215,7 +217,32 @@ CUTS = {
     "mute": break_network(lambda network, leader: network.mute(leader)),
     "lose_packets": break_network(lambda network, _: network.lose(10), seconds=5),
 }
-FAULTS = {fault.__name__: fault for fault in (kill, pause, wipe, split, join, fill_disk)} | CUTS
+
+
+def sicken(partial):
+    """The leader hands over and is named, and no other node finds fault with itself."""
+
+    def fault(run):
+        cluster, victim = run.cluster, run.leader()
+
+        def findings_of_others():
+            return {number: findings(cluster, number) for number in cluster.numbers if number != victim}
+
+        def begin(_):
+            partial.begin(cluster, victim)
+            partial.wait_for_handover(cluster, victim)
+
+        # An earlier victim may still be reporting the end of its own fault.
+        wait_until(lambda: not any({"disk_slow", "disk_hung"} & {*one["impairments"]} for one in cluster.says(victim)["nodes"]), "no fault")
+        before = findings_of_others()
+        run.hold(victim, begin, lambda _: partial.end(cluster, victim), seconds=0.5)
+        assert findings_of_others() == before
+
+    return fault
+
+
+PARTIAL = {name: sicken(partial) for name, partial in (SICK_LINKS | SICK_DISKS).items()}
+FAULTS = {fault.__name__: fault for fault in (kill, pause, wipe, split, join, fill_disk)} | CUTS | PARTIAL
 WORKLOADS = {"registers": registers, "ledger": ledger, "bank": bank, "stream": Stream, "trigger": Trigger, "kinesis": Destination}
 
 
@@ -229,8 +256,10 @@ class Run:
 
     def start_cluster(self, faults, partition_count, options):
         """Uses the launcher, unless the options or the faults need more than it offers."""
-        if CUTS.keys() & faults:
+        if (CUTS | SICK_LINKS).keys() & faults:
             options |= {"own_networks": True}
+        if SICK_DISKS.keys() & faults:
+            options |= {"sick_disks": True}
         if "fill_disk" in faults:
             options |= {"disk_mib": 1000 if self.is_long else 160, "args": ["--disk-reserve", str(RESERVE_MIB)]}
         if not options:
@@ -291,6 +320,9 @@ DRILLS = [
     case("registers-network", list(CUTS), 50),
     # Many entries and rounds of confirmation are in flight when the leader stops, and followers vouch for their reads.
     case("registers-distance", ["pause", "kill"], 20, round_trip_ms=20),
+    case("registers-links", list(SICK_LINKS), 5),
+    # Only a cold store keeps reading and writing its files.
+    *(case(f"registers-{calls}", [name for name in SICK_DISKS if name.endswith(calls)], 3, cold_store=True) for calls in CALLS),
 ]
 FEATURES = [
     case("ledger", ["wipe", "join"], 2, partition_count=3),
@@ -319,13 +351,14 @@ def test_a_feature_survives(run, selected):
 
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_all_pairs(run, workload):
-    run(workload, run.draw.sample(list(FAULTS), len(FAULTS)), long_rounds=2, memory_mib=512)
+    faults = [fault for fault in FAULTS if fault not in SICK_DISKS]
+    run(workload, run.draw.sample(faults, len(faults)), long_rounds=2, memory_mib=512)
 
 
 @pytest.mark.parametrize("sample", range(COLD_SAMPLES))
 def test_a_sample_on_a_cold_store(run, sample):
     """A workload meets a fault of the network and two others. All samples shuffle alike, and each takes another part."""
-    others = [fault for fault in FAULTS if fault not in CUTS]
+    others = [fault for fault in FAULTS if fault not in CUTS | PARTIAL]
     workloads, cuts, others = (run.draw.sample(list(names), len(names)) for names in (WORKLOADS, CUTS, others))
     run(workloads[sample], [cuts[sample], *others[sample::COLD_SAMPLES]], long_rounds=1, cold_store=True)
 

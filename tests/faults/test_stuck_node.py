@@ -23,7 +23,7 @@ STUCK_EXIT_CODE = 4
 EXIT_AFTER_S = 60
 CAF_WORKER = "caf.multiplexer"  # CAF 0.17 gives its workers this name
 # The executor that the log names, by the name of its threads.
-EXECUTORS = {name: name for name in ("reader", "committer", "applier", "http-0", "link", "ticker", "metadata", "streams")}
+EXECUTORS = {name: name for name in ("reader", "committer", "applier", "http-0", "link", "ticker", "metadata")}
 EXECUTORS[CAF_WORKER] = "actor-workers"
 
 StartServer = Callable[..., Server]
@@ -81,6 +81,24 @@ def test_a_single_process_names_the_executor_and_recovers(own_server: StartServe
     assert server.stop() == 0
 
 
+@pytest.mark.parametrize("thread", ["streams", "backup"])
+def test_a_stall_in_background_work_sends_no_client_away(own_nodes: Callable[..., Nodes], tmp_path: pathlib.Path, thread: str) -> None:
+    nodes, traps = trapped_nodes(own_nodes, tmp_path, cores=8)
+    table = tables.create(nodes.client())
+    leader = settled_leader(nodes, table)
+
+    def problems() -> list[tuple[str, str, bool]]:
+        return [(one["kind"], one["text"], one["blocks_restarts"]) for one in nodes.problems(leader)]
+
+    with traps[leader].holding(thread):
+        wait_until(lambda: ("work_stalled", f"node {leader} makes no progress in {thread}", False) in problems(), problems)
+        for turn, _ in enumerate(during(2, 0.1)):
+            nodes.client(leader).put_item(TableName=table, Item={"pk": {"S": str(turn)}})
+            assert nodes.ready(leader) and nodes.routable(leader)
+        assert "is stuck" not in nodes.log(leader) and "causes=stuck" not in nodes.log(leader)
+    wait_until(lambda: all(kind != "work_stalled" for kind, _, _ in problems()), problems)
+
+
 def test_sigterm_ends_a_stuck_process(own_server: StartServer, tmp_path: pathlib.Path) -> None:
     trap = ThreadTrap(tmp_path / "trap")
     server, table = start_with(own_server, tmp_path / "data", trap.environment)
@@ -120,7 +138,7 @@ def test_only_a_deadlock_ends_the_process(own_server: StartServer, tmp_path: pat
         for name, server in servers.items():
             stack.enter_context(requests_waiting(server, table_of[name]))
         wait_until(reads.waiting, "a read hangs")
-        for name in faults.keys() - {"reading"}:  # its other readers go on, so no work waits
+        for name in faults:
             wait_for_probes(servers[name].admin_port, 503)
         os.kill(servers["suspended"].pid, signal.SIGSTOP)
 

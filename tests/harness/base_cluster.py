@@ -55,6 +55,10 @@ class BaseCluster:
         response = self._ask(number, "/readyz")
         return response is not None and response[0] == 200
 
+    def routable(self, number):
+        response = self._ask(number, "/routable")
+        return response is not None and response[0] == 200
+
     def says(self, number):
         """What one node knows of the cluster, or None if it does not respond."""
         response = self._ask(number, "/cluster")

@@ -60,7 +60,7 @@ def all_cases(folder, seed):
     """Each damage to each file, by kind of file."""
     kinds = collections.defaultdict(list)
     for path in sorted(files_in(folder)):
-        if path.name == "PROBE":  # never read, and only present if the node was idle at some time
+        if path.name.startswith("PROBE"):  # never read, and only present if the node has timed its disk
             continue
         if path.name == "NEEDS":  # holds no data, and is written again if it is damaged
             continue

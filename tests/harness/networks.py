@@ -16,6 +16,7 @@ import os
 import shutil
 import subprocess
 
+from harness.packet_delay import DEVICE, delaying_device
 from harness.ports import WORKER, WORKERS_MAX
 from harness.waiting import DEADLINE_S
 
@@ -57,6 +58,7 @@ class Network:
         self._name = f"stator-{os.getpid()}-{next(_numbers)}"
         self._leg = f"st{os.getpid()}x{self._name.rpartition('-')[2]}"[:15]
         self._subnet = free_subnet()
+        self._delays = contextlib.ExitStack()
         try:
             self._make()
         except BaseException:
@@ -98,7 +100,8 @@ class Network:
     # --- faults ---
 
     def heal(self):
-        """Every packet arrives again."""
+        """Every packet arrives again, and in time."""
+        self._delays.close()
         for number in self.numbers:
             # A table that is declared, deleted and made again is one that is empty, whether it was there or not.
             self._rules(number, "table inet drill {}; delete table inet drill; table inet drill { chain in "
@@ -145,6 +148,21 @@ class Network:
         for source, to in (one, other), (other, one):
             self._rules(to, f"add rule inet drill in ip saddr {self.host(source)} numgen random mod 100 < {percent} drop")
 
+    def lose_around(self, number, percent):
+        """So many percent of the packets between this node and the others are lost."""
+        for other in self._others(number):
+            self.lose_between(number, other, percent)
+
+    def delay(self, number, milliseconds):
+        """What the node sends to the other nodes arrives so much later. Once for each node."""
+        self._delays.enter_context(delaying_device(milliseconds, self.within(number)))
+        inside = ["ip", "-n", self._namespace(number)]
+        run(*inside, "link", "set", DEVICE, "up", "txqueuelen", "10000")
+        run(*inside, "rule", "add", "iif", "lo", "table", "9")
+        self._delays.callback(run, *inside, "rule", "del", "iif", "lo", "table", "9")
+        for other in self._others(number):
+            run(*inside, "route", "add", self.host(other), "dev", DEVICE, "src", self.host(number), "table", "9")
+
     def drop_large(self, source, to):
         """Packets of more than 1,400 bytes from `source` do not reach `to`, as on a path with a wrong MTU."""
         self._rules(to, f"add rule inet drill in ip saddr {self.host(source)} meta length > 1400 drop")
@@ -161,6 +179,7 @@ class Network:
         run(*self.within(number), "nft", text)
 
     def close(self):
+        self._delays.close()
         for name in ["lan", *self.numbers]:
             with contextlib.suppress(subprocess.CalledProcessError):
                 run("ip", "netns", "delete", self._namespace(name))

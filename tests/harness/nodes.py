@@ -16,6 +16,7 @@ from harness.distant_zones import SUBNET, distant_zones
 from harness.networks import TEST, Network
 from harness.ports import free_ports
 from harness.server import BINARY
+from harness.sick_disk import SickDisk
 from harness.small_disk import SmallDisk
 from harness.waiting import DEADLINE_S, WHOLE_INTERVAL_S, wait_until
 
@@ -51,6 +52,7 @@ class Nodes(BaseCluster):
         self.init_args = init_args
         self.processes = {}
         self.network, self.disks, self.cold_store, self.spares = None, {}, None, []  # see prepared_nodes()
+        self.sick_disks = {}
 
     @staticmethod
     def _with_ports(place):
@@ -227,7 +229,8 @@ class Nodes(BaseCluster):
 
 @contextlib.contextmanager
 def prepared_nodes(
-    folder, count=3, *, args=(), round_trip_ms=None, own_networks=False, disk_mib=0, memory_mib=0, cold_store=False, spares=0, **options
+    folder, count=3, *, args=(), round_trip_ms=None, own_networks=False, disk_mib=0, memory_mib=0, cold_store=False, sick_disks=False,
+    spares=0, **options
 ):
     """Yields Nodes that are ready to start, and ends them afterwards. tests/README.md describes the options."""
     assert round_trip_ms is None or not own_networks, "only nodes in one network can be delayed"
@@ -239,11 +242,14 @@ def prepared_nodes(
         store = ColdStore(folder / "cold-store") if cold_store else None
         if store:
             stack.enter_context(store.cold())
-        places, disks = [], {}
+        places, disks, sick = [], {}, {}
         for number in range(1, count + spares + 1):
             places.append(place := Place(folder / f"node-{number}", folder / f"node-{number}.log", args=list(args)))
             if store:
                 place.environment |= store.environment
+            if sick_disks:
+                sick[number] = SickDisk(folder / f"sick-disk-{number}", place.environment)
+                place.environment = sick[number].environment
             if round_trip_ms is not None:
                 place.link_host = f"{SUBNET}.{number}"
             if network:
@@ -254,6 +260,7 @@ def prepared_nodes(
                 place.folder = disks[number].folder / "node"
         nodes = Nodes(places[:count], **options)
         nodes.network, nodes.disks, nodes.cold_store, nodes.spares = network, disks, store, places[count:]
+        nodes.sick_disks = sick
         if network:
             nodes.test_host = network.host(TEST)
         stack.callback(nodes.end)

@@ -14,6 +14,7 @@ PROBLEM_KINDS = re.findall(
     r'\{ProblemKind::k\w+,\s+"(\w+)",\s+"(\w+)",\s+"(\w+)"',
     text("monitoring/problems.cpp"),
 )
+WITHOUT_RULE = {"StatorLinkSlow"}  # a node that is far away on purpose has this problem too
 
 
 def test_the_reference_of_metrics_is_current():
@@ -51,14 +52,15 @@ def test_every_alert_has_a_test_and_a_runbook_entry():
     assert re.findall(r"runbook: docs/runbook.md#(\w+)", rules) == [
         alert.lower() for alert in alerts
     ]
-    assert re.findall(r"^### (\w+)", text("docs/runbook.md"), re.MULTILINE) == alerts
+    sections = re.findall(r"^### (\w+)", text("docs/runbook.md"), re.MULTILINE)
+    assert [name for name in sections if name not in WITHOUT_RULE] == alerts
     assert re.findall(r"runbook_url: .*stator:runbook.*#(\w+)'", rules) == [
         alert.lower() for alert in alerts
     ]
     tested = re.findall(
         r"alertname: (\w+)\n\s+exp_alerts:\n", text("monitoring/alerts_test.yml")
     )
-    assert set(tested) | {alert for _, _, alert in PROBLEM_KINDS} == set(alerts)
+    assert set(tested) | {alert for _, _, alert in PROBLEM_KINDS} - WITHOUT_RULE == set(alerts)
 
 
 def test_every_kind_of_problem_has_a_row_and_is_in_the_manual():
@@ -94,7 +96,7 @@ def test_every_kind_of_problem_fires_its_alert_and_no_other(tmp_path):
         query = 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
         checks = [
             {"expr": "ALERTS", "eval_time": "0m", "exp_samples": []},
-            {"expr": query, "eval_time": "7h", "exp_samples": [firing]},
+            {"expr": query, "eval_time": "7h", "exp_samples": [] if alert in WITHOUT_RULE else [firing]},
         ]
         return {
             "name": name,

@@ -49,7 +49,7 @@ class StallJudgeTest : public testing::Test {
 
   void expect_stuck_without_exit(StallCause cause, const std::function<void()>& change = [] {}) {
     const StallVerdict verdict = after(1'000, change);
-    EXPECT_EQ(verdict.executors, "reader");
+    EXPECT_EQ(verdict.stalls.stuck, "reader");
     EXPECT_EQ(verdict.cause, cause);
     EXPECT_EQ(verdict.exit, StallExit::kNone);
   }
@@ -59,8 +59,8 @@ class StallJudgeTest : public testing::Test {
 };
 
 TEST_F(StallJudgeTest, ADeadlockIsNamedAndThenEndsTheProcess) {
-  EXPECT_EQ(after(6).executors, "");
-  EXPECT_EQ(after(1).executors, "reader");
+  EXPECT_EQ(after(6).stalls.stuck, "");
+  EXPECT_EQ(after(1).stalls.stuck, "reader");
   EXPECT_EQ(after(53).exit, StallExit::kNone);
   EXPECT_EQ(after(1).exit, StallExit::kStuck);
 }
@@ -68,26 +68,26 @@ TEST_F(StallJudgeTest, ADeadlockIsNamedAndThenEndsTheProcess) {
 TEST_F(StallJudgeTest, OneFinishedJobEndsTheStall) {
   for (int round = 0; round < 3; ++round) {
     const StallVerdict verdict = after(59);
-    EXPECT_EQ(verdict.executors, "reader");
+    EXPECT_EQ(verdict.stalls.stuck, "reader");
     EXPECT_EQ(verdict.exit, StallExit::kNone);
     finish_job();
-    EXPECT_EQ(after(1).executors, "");
+    EXPECT_EQ(after(1).stalls.stuck, "");
     finish_job();
   }
 }
 
 TEST_F(StallJudgeTest, AnIdleOrBusyExecutorIsNotEvenInspected) {
-  EXPECT_EQ(after(100, [&] { finish_job(); }).executors, "");
+  EXPECT_EQ(after(100, [&] { finish_job(); }).stalls.stuck, "");
   EXPECT_FALSE(judge_.wants_thread_states());
   pool().waiting = false;
   worker().executor = 0;
-  EXPECT_EQ(after(100).executors, "");
+  EXPECT_EQ(after(100).stalls.stuck, "");
   EXPECT_FALSE(judge_.wants_thread_states());
 }
 
 TEST_F(StallJudgeTest, WorkThatNoThreadTakesIsStuck) {
   worker().executor = 0;
-  EXPECT_EQ(after(7).executors, "reader");
+  EXPECT_EQ(after(7).stalls.stuck, "reader");
   EXPECT_EQ(after(54).exit, StallExit::kStuck);
 }
 
@@ -97,14 +97,14 @@ TEST_F(StallJudgeTest, ABlockedJobIsStuckAlthoughOtherThreadsFinishTheirs) {
     ++other().job;
     ++pool().finished;
   };
-  EXPECT_EQ(after(7, work).executors, "reader");
+  EXPECT_EQ(after(7, work).stalls.stuck, "reader");
   EXPECT_EQ(after(54, work).exit, StallExit::kStuck);
 }
 
 TEST_F(StallJudgeTest, ALongJobThatHoldsUpNothingIsNotStuck) {
   pool().waiting = false;
   worker().state = ThreadState::kRunnable;
-  EXPECT_EQ(after(1'000).executors, "");
+  EXPECT_EQ(after(1'000).stalls.stuck, "");
 }
 
 TEST_F(StallJudgeTest, AThreadThatGetsNoCpuCausesNoExit) {
@@ -119,12 +119,12 @@ TEST_F(StallJudgeTest, WaitingForAComputingThreadCausesNoExit) {
 
 TEST_F(StallJudgeTest, WaitingForAThreadOnASlowDiskCausesNoExit) {
   other() = {.disk = DiskUse::kWrite, .state = ThreadState::kAsleep};
-  expect_stuck_without_exit(StallCause::kDiskWrite, [&] { ++other().disk_call; });
+  expect_stuck_without_exit(StallCause::kDisk, [&] { ++other().disk_call; });
 }
 
 TEST_F(StallJudgeTest, AnUnmarkedWaitForADeviceCausesNoExit) {
   worker().state = ThreadState::kUninterruptible;
-  expect_stuck_without_exit(StallCause::kDiskWrite);
+  expect_stuck_without_exit(StallCause::kDisk);
 }
 
 TEST_F(StallJudgeTest, NothingExitsWithoutTheKernelsView) {
@@ -134,7 +134,7 @@ TEST_F(StallJudgeTest, NothingExitsWithoutTheKernelsView) {
 
 TEST_F(StallJudgeTest, TheEndOfADiskCallLeavesTimeToRecover) {
   worker().disk = DiskUse::kRead;
-  expect_stuck_without_exit(StallCause::kDiskRead);
+  expect_stuck_without_exit(StallCause::kDisk);
   worker().disk = DiskUse::kNone;
   EXPECT_EQ(after(29).exit, StallExit::kNone);
   EXPECT_EQ(after(2).exit, StallExit::kStuck);
@@ -142,7 +142,7 @@ TEST_F(StallJudgeTest, TheEndOfADiskCallLeavesTimeToRecover) {
 
 TEST_F(StallJudgeTest, ABystanderExplainsOnlyWhileItIsHeldUp) {
   other() = {.disk = DiskUse::kRead, .state = ThreadState::kAsleep, .is_bystander = true};
-  expect_stuck_without_exit(StallCause::kDiskRead);
+  expect_stuck_without_exit(StallCause::kDisk);
   EXPECT_EQ(after(31, [&] { ++other().disk_call; }).exit, StallExit::kStuck);
 }
 
@@ -152,15 +152,47 @@ TEST_F(StallJudgeTest, OccasionalBackgroundWorkDoesNotHideADeadlock) {
   EXPECT_EQ(after(61, [&] { other().cpu_ms += ++sample % 5 == 0 ? 250 : 0; }).exit, StallExit::kStuck);
 }
 
-TEST_F(StallJudgeTest, InAClusterOnlyHungWritesAreLeftToTheComparisonWithPeers) {
-  for (const DiskUse use : {DiskUse::kWrite, DiskUse::kRead}) {
+TEST_F(StallJudgeTest, InAClusterOnlyAWaitForRoomSendsNoClientAway) {
+  for (const DiskUse use : {DiskUse::kRoom, DiskUse::kWrite, DiskUse::kRead}) {
     StallJudge judge(/*has_peers=*/true);
     worker().disk = use;
     StallVerdict verdict;
     for (int i = 0; i < 1'000; ++i) verdict = judge.judge(activity_);
-    EXPECT_EQ(verdict.executors, use == DiskUse::kWrite ? "" : "reader");
+    EXPECT_EQ(verdict.stalls.stuck, use == DiskUse::kRoom ? "" : "reader");
+    EXPECT_EQ(verdict.stalls.background, use == DiskUse::kRoom ? "reader" : "");
+    EXPECT_GT(verdict.stalls.waiting_ms[model::Stage::kExecutors], 200'000U) << "peers with room should take over";
     EXPECT_EQ(verdict.exit, StallExit::kNone);
   }
+}
+
+TEST_F(StallJudgeTest, ABackgroundStallHoldsUpNoStageButStillEndsTheProcess) {
+  pool().stage = Executor::kBackground;
+  const Stalls stalls = after(7).stalls;
+  EXPECT_EQ(stalls.stuck, "");
+  EXPECT_EQ(stalls.background, "reader");
+  EXPECT_EQ(stalls.waiting_ms, model::PerStage<uint32_t>{});
+  EXPECT_EQ(after(54).exit, StallExit::kStuck);
+}
+
+TEST_F(StallJudgeTest, AWaitCountsForTheStageOfItsExecutor) {
+  pool().stage = model::Stage::kApplying;
+  const Stalls stalls = after(3).stalls;
+  EXPECT_EQ(stalls.waiting_ms[model::Stage::kApplying], 2'500U);
+  EXPECT_EQ(stalls.waiting_ms[model::Stage::kExecutors], 0U);
+  EXPECT_NE(stalls.pending[model::Stage::kApplying], 0U);
+}
+
+TEST_F(StallJudgeTest, AReadThatHangsCountsAlthoughNothingWaitsBehindIt) {
+  pool().waiting = false;
+  worker().disk = DiskUse::kRead;
+  const Stalls moving = after(100, [&] { ++worker().disk_call; }).stalls;
+  EXPECT_EQ(moving.waiting_ms, model::PerStage<uint32_t>{});
+  EXPECT_EQ(moving.pending[model::Stage::kReading], 1U);
+  EXPECT_EQ(after(3).stalls.waiting_ms[model::Stage::kReading], 3'000U);
+  EXPECT_EQ(after(3).stalls.stuck, "reader");
+  pool().stage = Executor::kBackground;
+  EXPECT_EQ(after(1).stalls.waiting_ms, model::PerStage<uint32_t>{});
+  EXPECT_EQ(after(1).stalls.background, "reader");
 }
 
 TEST_F(StallJudgeTest, AStopHasATimeoutAfterTheDrainDelay) {
@@ -171,7 +203,7 @@ TEST_F(StallJudgeTest, AStopHasATimeoutAfterTheDrainDelay) {
 }
 
 TEST_F(StallJudgeTest, ADeadlockedProcessStopsRightAfterTheDrainDelay) {
-  EXPECT_EQ(after(7).executors, "reader");
+  EXPECT_EQ(after(7).stalls.stuck, "reader");
   judge_.begin_stop(5);
   EXPECT_EQ(after(4).exit, StallExit::kNone);
   EXPECT_EQ(after(1).exit, StallExit::kStuck);
@@ -194,6 +226,10 @@ TEST(RecordedActivity, ShowsTheOutermostJobAndDiskCallOfEachThread) {
     {
       const RunningJob nested(inner);
       const DiskCall call(DiskUse::kWrite), nested_call(DiskUse::kRead);
+      {
+        const DiskCall wait(DiskUse::kRoom);
+        EXPECT_EQ(self().disk, DiskUse::kRoom);
+      }
       EXPECT_EQ(self().disk, DiskUse::kWrite);
     }
     EXPECT_EQ(self().disk, DiskUse::kNone);

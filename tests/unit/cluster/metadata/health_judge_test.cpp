@@ -5,24 +5,39 @@
 
 #include <algorithm>
 #include <random>
+#include <utility>
 
 namespace stator::cluster {
 namespace {
 
-HealthSample sample_of_syncs(std::optional<uint32_t> own_ms, const std::vector<uint32_t>& peers_ms) {
-  HealthSample sample{.sync_ms = own_ms, .waiting_ms = own_ms.value_or(0)};
-  for (const uint32_t millis : peers_ms) sample.peers.push_back({.sync_ms = millis});
+using model::Stage;
+
+// The node's own step is still running.
+HealthSample sample_of(Stage stage, std::optional<uint32_t> own_ms, const std::vector<uint32_t>& peers_ms) {
+  HealthSample sample;
+  sample.stages[stage] = {.step_ms = own_ms, .waiting_ms = stage == Stage::kLink ? 0 : own_ms.value_or(0)};
+  for (const uint32_t millis : peers_ms) sample.peers.emplace_back().stage_ms[stage] = millis;
   return sample;
+}
+
+HealthSample sample_of_syncs(std::optional<uint32_t> own_ms, const std::vector<uint32_t>& peers_ms) {
+  return sample_of(Stage::kLog, own_ms, peers_ms);
+}
+
+Judgement judgement_of(const HealthSample& sample) {
+  HealthJudge judge;
+  for (int i = 1; i < 100; ++i) judge.judge(sample);
+  return judge.judge(sample);
 }
 
 Verdict verdict_after(HealthJudge& judge, const HealthSample& sample, int samples = 100) {
   for (int i = 1; i < samples; ++i) judge.judge(sample);
-  return judge.judge(sample).verdict;
+  return judge.judge(sample).report.verdict;
 }
 
 int samples_of_recovery(HealthJudge& judge) {
   int samples = 1;
-  while (samples < 10'000 && judge.judge({}).verdict.has(Impairment::kRecovering)) ++samples;
+  while (samples < 10'000 && judge.judge({}).report.verdict.has(Impairment::kRecovering)) ++samples;
   return samples;
 }
 
@@ -53,19 +68,113 @@ TEST(HealthJudge, DisksAreJudgedByComparison) {
   }
 }
 
+TEST(HealthJudge, AnyStageThatHangsOrIsSlowIsNamed) {
+  for (const Stage stage : {Stage::kLog, Stage::kReading, Stage::kApplying, Stage::kExecutors}) {
+    SCOPED_TRACE(model::kStageNames[stage]);
+    HealthSample sample = sample_of(stage, 9'000, {1, 1});
+    sample.stages[stage].step_ms.reset();
+    EXPECT_EQ(judgement_of(sample).report.verdict, Verdict{Impairment::kDiskHung});
+    EXPECT_EQ(judgement_of(sample).stage, stage);
+    sample.stages[stage].waiting_ms = kStageLimits[stage].hung_ms - 1;
+    EXPECT_TRUE(judgement_of(sample).report.verdict.sound()) << "a wait in a queue may be due to the load";
+    sample.stages[stage] = {.step_ms = kStageLimits[stage].slow_ms};
+    EXPECT_EQ(judgement_of(sample).report.verdict, Verdict{Impairment::kDiskSlow});
+    EXPECT_EQ(judgement_of(sample).stage, stage);
+  }
+}
+
+TEST(HealthJudge, TheStageThatOthersWaitForIsNamed) {
+  HealthSample sample = sample_of(Stage::kExecutors, 9'000, {1, 1});
+  for (HealthReport& peer : sample.peers) peer.stage_ms[Stage::kLog] = 1;
+  sample.stages[Stage::kReading].waiting_ms = 9'000;
+  EXPECT_EQ(judgement_of(sample).stage, Stage::kReading);
+}
+
+TEST(HealthJudge, AStallThatPeersHaveInAnotherStageIsShared) {
+  for (const Stage own : {Stage::kLog, Stage::kReading, Stage::kApplying, Stage::kExecutors}) {
+    for (const Stage theirs : {Stage::kLog, Stage::kReading, Stage::kApplying, Stage::kExecutors}) {
+      HealthSample sample = sample_of(own, 9'000, {1, 1});
+      for (HealthReport& peer : sample.peers) peer.stage_ms[theirs] = 8'000;
+      EXPECT_TRUE(judgement_of(sample).report.verdict.sound());
+      EXPECT_EQ(judgement_of(sample).stage, own);
+    }
+  }
+}
+
+TEST(HealthJudge, TheSyncsOfAnEarlierReleaseStandForItsOtherStages) {
+  HealthSample sample = sample_of_syncs(1, {1, 1});
+  sample.stages[Stage::kApplying].waiting_ms = 9'000;
+  EXPECT_EQ(judgement_of(sample).report.verdict, Verdict{Impairment::kDiskHung});
+  EXPECT_TRUE(judgement_of(sample).report.wants_syncs);
+  sample.stages[Stage::kLink].step_ms = 500;
+  EXPECT_FALSE(judgement_of(sample).report.link_slow);
+}
+
+TEST(HealthJudge, ANodesOwnLoadDoesNotCountAgainstIt) {
+  HealthSample reads = sample_of(Stage::kReading, 256, {8, 8});
+  EXPECT_EQ(judgement_of(reads).report.verdict, Verdict{Impairment::kDiskSlow});
+  reads.reads_in_flight = 32;
+  EXPECT_TRUE(judgement_of(reads).report.verdict.sound());
+
+  HealthSample link = sample_of(Stage::kLink, 80, {0, 0});
+  EXPECT_TRUE(judgement_of(link).report.link_slow);
+  link.link_arrival_ms = 10;
+  EXPECT_FALSE(judgement_of(link).report.link_slow);
+}
+
+TEST(HealthJudge, SlowLinksAreJudgedByComparisonAndImpairNothing) {
+  const struct {
+    const char* name;
+    uint32_t own_ms;
+    std::vector<uint32_t> peers_ms;
+    bool is_slow;
+  } cases[] = {
+      {"slower, but fast enough", 19, {0, 0}, false},  {"one late node", 52, {2, 2}, true},
+      {"a very late node", 1'400, {2, 2}, true},       {"all are far apart", 52, {52, 40}, false},
+      {"the only near peer is down", 52, {52}, false}, {"a late zone of two", 52, {52, 2, 2, 2, 2}, true},
+  };
+  for (const auto& one : cases) {
+    const HealthReport report = judgement_of(sample_of(Stage::kLink, one.own_ms, one.peers_ms)).report;
+    EXPECT_EQ(report.link_slow, one.is_slow) << one.name;
+    EXPECT_TRUE(report.verdict.sound() && !report.wants_syncs) << one.name;
+  }
+}
+
+TEST(HealthJudge, LinksThatAreSlowNowAndThenDoNotFlap) {
+  HealthJudge judge;
+  int changes = 0;
+  bool was_slow = false;
+  for (int i = 0; i < 3'600 * kHealthSamplesPerSecond; ++i) {
+    const bool is_late = i % (60 * kHealthSamplesPerSecond) < 3 * kHealthSamplesPerSecond;
+    const bool is_slow = judge.judge(sample_of(Stage::kLink, is_late ? 200 : 2, {2, 2})).report.link_slow;
+    changes += std::exchange(was_slow, is_slow) != is_slow ? 1 : 0;
+  }
+  EXPECT_EQ(changes, 7) << "they return after 10, 20 and 40 s, and then stay away";
+}
+
+TEST(HealthJudge, OnlyTheStagesInDoubtAreProbed) {
+  EXPECT_EQ(judgement_of({}).doubted, model::PerStage<bool>{});
+  const model::PerStage<bool> log_and_reading{{true, true}};
+  EXPECT_EQ(judgement_of(sample_of(Stage::kReading, 200, {})).doubted, log_and_reading);
+  HealthSample beside = sample_of(Stage::kReading, std::nullopt, {200});
+  beside.peers[0].wants_syncs = true;
+  EXPECT_EQ(judgement_of(beside).doubted, log_and_reading);
+  EXPECT_FALSE(judgement_of(beside).report.wants_reports);
+}
+
 TEST(HealthJudge, AnHourOnAnOverloadedMachineGivesNoVerdict) {
   std::mt19937 random(1);
   const auto noisy = [&] { return uint32_t{1} << (random() % 10); };
   HealthJudge judge;
   for (int i = 0; i < 3'600 * kHealthSamplesPerSecond; ++i) {
     const uint32_t own_ms = i % 100 < 2 ? 30'000 : noisy();  // now and then the process is paused during a sync
-    ASSERT_TRUE(judge.judge(sample_of_syncs(own_ms, {noisy(), noisy()})).verdict.sound()) << i;
+    ASSERT_TRUE(judge.judge(sample_of_syncs(own_ms, {noisy(), noisy()})).report.verdict.sound()) << i;
   }
 }
 
 TEST(HealthJudge, OnlyASyncThatStillRunsIsAHang) {
   HealthSample ended = sample_of_syncs(5'000, {1, 1});
-  ended.waiting_ms = 0;
+  ended.stages[Stage::kLog].waiting_ms = 0;
   HealthJudge judge;
   EXPECT_TRUE(verdict_after(judge, ended, 8).sound());
   EXPECT_EQ(verdict_after(judge, ended), Verdict{Impairment::kDiskSlow});
@@ -77,7 +186,7 @@ TEST(HealthJudge, AVerdictOutlastsGoodMomentsAndMissingEvidence) {
   const Verdict slow{Impairment::kDiskSlow};
   HealthJudge judge;
   ASSERT_EQ(verdict_after(judge, sample_of_syncs(250, {1, 1})), slow);
-  for (int i = 0; i < 100; ++i) EXPECT_EQ(judge.judge(sample_of_syncs(i % 4 < 2 ? 1 : 250, {1, 1})).verdict, slow);
+  for (int i = 0; i < 100; ++i) EXPECT_EQ(judge.judge(sample_of_syncs(i % 4 < 2 ? 1 : 250, {1, 1})).report.verdict, slow);
   EXPECT_EQ(verdict_after(judge, sample_of_syncs(250, {})), slow);
   EXPECT_EQ(verdict_after(judge, sample_of_syncs(std::nullopt, {1, 1})), slow);
   EXPECT_EQ(verdict_after(judge, sample_of_syncs(1, {}), 10), Verdict{Impairment::kRecovering});
@@ -95,7 +204,7 @@ TEST(HealthJudge, TheStablePeriodDoublesWithEachRelapse) {
   judge.judge(full);
   EXPECT_EQ(samples_of_recovery(judge), kStableSamples);
   judge.judge({.facts = {Impairment::kDrained}});
-  EXPECT_TRUE(judge.judge({}).verdict.sound());
+  EXPECT_TRUE(judge.judge({}).report.verdict.sound());
 }
 
 TEST(HealthJudge, MetadataIsStaleOnlyIfItStandsStillBehindAPeer) {
@@ -103,7 +212,7 @@ TEST(HealthJudge, MetadataIsStaleOnlyIfItStandsStillBehindAPeer) {
   HealthSample sample{.metadata_index = 5, .awaits_metadata = true, .peers = {{.metadata_index = 5}}};
   EXPECT_TRUE(verdict_after(judge, sample).sound());
   sample.peers[0].metadata_index = 500;
-  while (++sample.metadata_index < 100) EXPECT_TRUE(judge.judge(sample).verdict.sound());
+  while (++sample.metadata_index < 100) EXPECT_TRUE(judge.judge(sample).report.verdict.sound());
   sample.has_majority = false;
   EXPECT_EQ(verdict_after(judge, sample), Verdict{Impairment::kNoMajority});
   sample.has_majority = true;
@@ -123,13 +232,14 @@ TEST(HealthJudge, ASecretThatMostNodesCannotOpenImpairsNone) {
 
 TEST(HealthJudge, OnlyANodeInDoubtAsksItsPeers) {
   HealthJudge judge;
-  EXPECT_FALSE(judge.judge(sample_of_syncs(1, {})).wants_reports);
-  const HealthReport report = judge.judge(sample_of_syncs(kSlowSyncMs, {}));
+  EXPECT_FALSE(judge.judge(sample_of_syncs(1, {})).report.wants_reports);
+  const HealthReport report = judge.judge(sample_of_syncs(kStageLimits[Stage::kLog].slow_ms, {})).report;
   EXPECT_TRUE(report.wants_reports && report.wants_syncs);
 }
 
 TEST(HealthJudge, ReportsSurviveTheWire) {
-  const HealthReport filled{{Impairment::kDrained, Impairment::kDiskHung}, 0, 7, 2, 30, true, true};
+  const HealthReport filled{
+      {Impairment::kDrained, Impairment::kDiskHung}, {{0, 5, std::nullopt, 9'000, 20}}, 7, 2, 30, true, true, false, true};
   for (const HealthReport& report : {HealthReport{}, filled})
     EXPECT_EQ(decode_health_report(encode_health_report(report)).value(), report);
   EXPECT_FALSE(decode_health_report("no message").ok());
