@@ -6,10 +6,12 @@ import types
 import pytest
 from harness import tables
 from harness.access import Access
-from harness.drill import Drill
+from harness.drill import Drill, settled_leader
 from harness.nodes import Place
+from harness.partial_faults import SICK_DISKS
 from harness.slow_disk import HANG_MS, SlowDisk
 from harness.waiting import wait_until
+from harness.workload import ignoring_outages
 
 
 def routable(nodes):
@@ -45,6 +47,24 @@ def test_histories_stay_linearizable_while_the_leaders_disk_is_impaired(own_node
                 wait_until(lambda expected=expected: routable(nodes) == expected, f"nodes {expected} are routable")
                 drill.wait_for_progress(100)
             wait_until(lambda: routable(nodes) == {1, 2, 3}, "all nodes are routable again")
+
+
+def test_a_node_whose_reads_fail_hands_over_although_it_writes_nothing(own_nodes):
+    nodes = own_nodes(cold_store=True, sick_disks=True)
+    table = tables.create(nodes.client())
+    keys = [{"pk": {"S": str(key)}} for key in range(400)]
+    tables.put_many(nodes.client(), table, [key | {"body": {"B": secrets.token_bytes(10_000)}} for key in keys])
+    leader = settled_leader(nodes, table)
+    client, fault = nodes.client(leader % 3 + 1), SICK_DISKS["failing_reads"]
+    fault.begin(nodes, leader)
+
+    def reads_all():
+        with ignoring_outages():
+            return all("Item" in client.get_item(TableName=table, Key=key, ConsistentRead=True) for key in keys)
+
+    wait_until(reads_all, "another node serves the reads")
+    fault.wait_for_handover(nodes, leader)
+    fault.end(nodes, leader)
 
 
 def test_a_stall_of_all_disks_fails_the_probes_and_moves_no_leadership(own_nodes, tmp_path, checker, progress):

@@ -17,32 +17,40 @@ FINDING = re.compile(r"this node is impaired causes=\S*(?:disk_slow|disk_hung|st
 class PartialFault:
     """The cluster is made by prepared_nodes(), with `own_networks` for the links and with `sick_disks` for the others."""
 
-    begin: Callable[[Any, int], None]
-    kind: str  # of the problem that names the node
+    cause: Callable[[Any, int], None]
+    kind: str  # of the problem with which the node names itself
     words: str  # in its text
-    keeps_clients: bool
+    keeps_clients: bool = False
+    may_end: bool = False  # a node ends when a write or a compaction has failed, and then its peers name it
 
-    def is_named(self, nodes: Any, victim: int) -> bool:
-        asked = victim % len(nodes.numbers) + 1 if self.kind == "node_down" else victim
-        named = [one["text"] for one in nodes.problems(asked) if (one["kind"], one["subject"]) == (self.kind, f"node {victim}")]
-        return any(self.words in text for text in named)
+    def begin(self, nodes: Any, victim: int) -> None:
+        if self.may_end:
+            nodes.down.add(victim)
+        self.cause(nodes, victim)
 
     def wait_for_handover(self, nodes: Any, victim: int) -> None:
         """Until the victim is named and leads nothing, and only the right nodes take clients."""
         others = [number for number in nodes.numbers if number != victim]
-        wait_until(lambda: self.is_named(nodes, victim), lambda: f"{self.kind} says '{self.words}'\n{nodes.log_tail()}")
+
+        def names(asked: int, kind: str, words: str) -> bool:
+            texts = [one["text"] for one in nodes.problems(asked) if (one["kind"], one["subject"]) == (kind, f"node {victim}")]
+            return any(words in text for text in texts)
+
+        wait_until(
+            lambda: names(victim, self.kind, self.words) or (self.may_end and names(others[0], "node_down", "")),
+            lambda: f"{self.kind} says '{self.words}'\n{nodes.log_tail()}",
+        )
         wait_until(lambda: not leaders(nodes, others[0]) & {victim, None}, lambda: f"node {victim} leads nothing\n{nodes.log_tail()}")
         assert all(nodes.routable(number) for number in others)
-        if self.kind != "node_down":
-            assert nodes.says(victim) and nodes.metrics(victim), "its admin port must not hang with its disk"
-            assert nodes.routable(victim) == self.keeps_clients
+        wait_until(lambda: nodes.routable(victim) == self.keeps_clients, "the victim takes clients only if it can serve them")
+        assert self.may_end or (nodes.says(victim) and nodes.metrics(victim)), "the admin port must not hang with the disk"
 
     def end(self, nodes: Any, victim: int) -> None:
         if nodes.network:
             nodes.network.heal()
         if nodes.sick_disks:
             nodes.sick_disks[victim].heal()
-        if self.kind == "node_down":
+        if self.may_end:
             nodes.kill(victim)
             nodes.restart(victim)
 
@@ -56,17 +64,20 @@ def findings(nodes: Any, number: int) -> list[str]:
     return FINDING.findall(nodes.log(number))
 
 
+def sicken(calls: str, **how: int) -> Callable[[Any, int], None]:
+    return lambda nodes, victim: nodes.sick_disks[victim].sicken(calls, **how)
+
+
 def slow(calls: str, words: str) -> PartialFault:
-    return PartialFault(lambda nodes, victim: nodes.sick_disks[victim].sicken(calls, delay_ms=300), "node_impaired", words, True)
+    return PartialFault(sicken(calls, delay_ms=300), "node_impaired", words, keeps_clients=True)
 
 
-def stopped(calls: str, words: str, **how: int) -> PartialFault:
-    return PartialFault(lambda nodes, victim: nodes.sick_disks[victim].sicken(calls, **how), "node_impaired", words, False)
+def hung(calls: str, words: str) -> PartialFault:
+    return PartialFault(sicken(calls, delay_ms=HANG_MS), "node_impaired", words)
 
 
-def fail_writes(nodes: Any, victim: int) -> None:
-    nodes.down.add(victim)  # a node ends when a write has failed
-    nodes.sick_disks[victim].sicken("writes", error=errno.EIO)
+def failing(calls: str, error: int, words: str, *, may_end: bool) -> PartialFault:
+    return PartialFault(sicken(calls, error=error), "node_impaired", words, may_end=may_end)
 
 
 SICK_LINKS = {
@@ -75,12 +86,13 @@ SICK_LINKS = {
 }
 SICK_DISKS = {
     "slow_reads": slow("reads", "reads much slower"),
-    "hung_reads": stopped("reads", "reads from the disk hang or fail", delay_ms=HANG_MS),
-    "failing_reads": stopped("reads", "reads from the disk hang or fail", error=errno.EIO),
+    "hung_reads": hung("reads", "reads from the disk hang or fail"),
+    # As on a network disk. EIO would count as damage, which has its own tests.
+    "failing_reads": failing("reads", errno.ETIMEDOUT, "reads from the disk hang or fail", may_end=True),
     "slow_writes": slow("writes", "stores items much slower"),
-    "hung_writes": stopped("writes", "cannot store items", delay_ms=HANG_MS),
-    "failing_writes": PartialFault(fail_writes, "node_down", "is unreachable", False),
+    "hung_writes": hung("writes", "cannot store items"),
+    "failing_writes": failing("writes", errno.EIO, "cannot store items", may_end=True),
     "slow_creations": slow("creations", "stores items much slower"),
-    "hung_creations": stopped("creations", "cannot store items", delay_ms=HANG_MS),
-    "failing_creations": stopped("creations", "no inodes left", error=errno.ENOSPC),
+    "hung_creations": hung("creations", "cannot store items"),
+    "failing_creations": failing("creations", errno.ENOSPC, "no inodes left", may_end=False),
 }
