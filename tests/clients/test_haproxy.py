@@ -1,10 +1,13 @@
 """deploy/cluster/haproxy.cfg keeps every node that can serve, also by a name that only the hosts file knows."""
 
+import csv
+import os
+import signal
 import socket
 import struct
 
 import pytest
-from harness import decoys, networks, raw_http, tables
+from harness import commands, decoys, networks, raw_http, tables
 from harness.haproxy import HAPROXY, balancer
 from harness.nodes import Nodes, Place
 from harness.owned import ended_after
@@ -39,6 +42,26 @@ def test_all_three_survivors_of_five_stay(request, tmp_path):
             assert "Resolvers section system" not in proxy.ask("show resolvers")
             client = dynamodb_client(f"http://127.0.0.1:{proxy.port}", attempts=8)
             assert client.list_tables()["TableNames"] == [table]
+
+
+@pytest.mark.parametrize("tls", [False, True])
+def test_a_node_that_stands_still_has_a_whole_second_for_each_check(own_server, tmp_path, tls):
+    def failed_check():
+        (row,) = csv.DictReader(proxy.ask("show stat -1 4 -1").splitlines())
+        return "TOUT" in row["check_status"] and row
+
+    assert commands.run("cluster", "certs", "--out", tmp_path / "certs", "--hosts", "127.0.0.1").returncode == 0
+    flags = ["--tls-cert", str(tmp_path / "certs/node.crt"), "--tls-key", str(tmp_path / "certs/node.key")]
+    node = own_server(watched=False, **({"args": flags, "ca": tmp_path / "certs/authority.crt"} if tls else {}))
+    with balancer(by_name(node), **({"NODES_USE_TLS": "1"} if tls else {})) as proxy:
+        wait_until(lambda: ",L7OK," in proxy.ask("show stat -1 4 -1"), "a check has passed")
+        os.kill(node.pid, signal.SIGSTOP)
+        try:
+            assert int(wait_until(failed_check, "a check has timed out")["check_duration"]) >= 990
+            proxy.wait_for("DOWN", 1)
+        finally:
+            os.kill(node.pid, signal.SIGCONT)
+        proxy.wait_for("UP", 1)
 
 
 @pytest.mark.skipif(networks.why_not() is not None, reason=str(networks.why_not()))
