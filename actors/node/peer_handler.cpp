@@ -7,6 +7,7 @@
 
 #include "actors/node/request_forwarder.h"
 #include "actors/runtime/clock.h"
+#include "actors/runtime/ticker.h"
 #include "cluster/wire/administer_messages.h"
 #include "monitoring/audit_log.h"
 
@@ -79,7 +80,17 @@ std::optional<std::string> refusal_of_peer(const net::LinkIdentity& peer, const 
   return std::nullopt;
 }
 
+std::chrono::milliseconds duration_of_ticks(const ClusterView& view, uint32_t ticks) {
+  return ticks * (view.alone() ? kTick : view.config.cluster->tick);
+}
+
 }  // namespace
+
+PeerHandler::PeerHandler(Parts parts, bool in_place)
+    : parts_(parts),
+      view_(parts.view),
+      silence_(duration_of_ticks(view_, raft::Config().election_ticks_max)),
+      batch_(*parts.storage.readers, in_place) {}
 
 // A peer's handshake says where it listens now. If it moved while it was down, there is no other way to find out.
 std::optional<std::string> PeerHandler::refuse(const net::LinkIdentity& peer) {
@@ -112,7 +123,32 @@ void PeerHandler::peer_up(const net::LinkIdentity& peer) {
   parts_.reports.send_all(peer.id);
 }
 
-void PeerHandler::peer_clock(model::NodeId peer, uint64_t wall_clock_micros) { view_.clock.record(peer, wall_clock_micros); }
+void PeerHandler::peer_clock(model::NodeId peer, uint64_t wall_clock_micros) {
+  view_.clock.record(peer, wall_clock_micros);
+  silence_.record_heartbeat(peer, std::chrono::steady_clock::now());
+}
+
+void PeerHandler::tick(std::chrono::steady_clock::time_point now) {
+  for (const model::NodeId peer : silence_.take_silent(now)) abandon_leaders_on(peer);
+}
+
+// A resting follower has no timer, so the link's heartbeats stand in for its leader's (docs/internals/protocols.md, protocol 15).
+// Followers that are awake are told too, since the first pre-vote of another one has woken them with a whole timeout ahead.
+void PeerHandler::abandon_leaders_on(model::NodeId silent) const {
+  const ClusterView::StatePtr state = view_.state();
+  if (!state || !view_.connected(silent)) return;
+  spdlog::info("peer silent node={}: its partitions may elect other leaders", silent.value);
+  const int64_t recent_ms = steady_millis() - duration_of_ticks(view_, raft::Config().election_ticks_min).count();
+  for (const HeldReplicas::Held& here : view_.replicas.all()) {
+    // A learner cannot campaign, so a resting leader that is alive would never learn that it is missed.
+    if (!here.port || !here.port->voter || here.port->leader_heard_ms > recent_ms) continue;
+    const cluster::Partition* partition = state->partitions.get(here.partition);
+    if (partition == nullptr) continue;
+    for (const cluster::ReplicaPlace& place : partition->replicas) {
+      if (place.node == silent && place.id.value == here.port->leader) here.mailbox->push(PeerLost{place.id});
+    }
+  }
+}
 
 void PeerHandler::cluster_replaced(const std::string& address) {
   if (view_.config.cluster->replaced) view_.config.cluster->replaced(address);

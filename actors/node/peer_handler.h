@@ -8,6 +8,7 @@
 #include "actors/node/forwarded_reads.h"
 #include "actors/node/health_keeper.h"
 #include "actors/node/leader_reports.h"
+#include "actors/node/silence_watch.h"
 #include "actors/node/throughput_exchange.h"
 #include "actors/replica/request_batch.h"
 #include "actors/replica/transport.h"
@@ -37,7 +38,7 @@ class PeerHandler final : public net::LinkHandler {
     monitoring::AuditLog* audit = nullptr;  // for operators' commands; null in tests
   };
   // `in_place`: the link's thread also does what follows from messages and writes (actors/replica/turn_pass.h).
-  PeerHandler(Parts parts, bool in_place) : parts_(parts), view_(parts.view), batch_(*parts.storage.readers, in_place) {}
+  PeerHandler(Parts parts, bool in_place);
 
   std::optional<std::string> refuse(const net::LinkIdentity& peer) override;
   void cluster_replaced(const std::string& address) override;
@@ -48,15 +49,18 @@ class PeerHandler final : public net::LinkHandler {
   void request(const net::LinkIdentity& from, uint16_t kind, net::LinkBody body, std::chrono::steady_clock::time_point deadline,
                net::Reply reply) override;
   void read_finished() override { batch_.flush(); }
+  void tick(std::chrono::steady_clock::time_point now) override;
   void drained(model::NodeId, net::LinkClass) override {}
 
  private:
+  void abandon_leaders_on(model::NodeId silent) const;
   void answer_identify(net::Reply reply) const;
   void answer_barrier(net::Reply reply) const;
 
   const Parts parts_;
   ClusterView& view_;
   ForwardedReads forwarded_reads_;
+  SilenceWatch silence_;
   RequestBatch batch_;  // a replica takes one turn for all that a read has brought it, so the writes share a log entry
 };
 

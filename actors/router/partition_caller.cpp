@@ -44,28 +44,22 @@ void forget_floors_of_journaled_write(const RoutesPtr& routes, const PartitionCa
   }
 }
 
+// Whether a write may be tried again after this error, which says that nothing was done.
+bool is_temporary_refusal(const api::Error& error) {
+  return api::is_retriable(error) && error.code != api::ErrorCode::kInternalServerError;
+}
+
+// A batch reports such errors for each of its writes. RoutedBatch itself sends those again that belong to another leader.
+bool has_temporary_refusal(const PartitionCall& write, const api::Result<api::Answer>& result) {
+  if (!result.ok()) return is_temporary_refusal(result.error());
+  const auto* batch = write.properties().remembered ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
+  return batch != nullptr && std::ranges::any_of(batch->parts, [](const auto& part) {
+           const auto* error = std::get_if<api::Error>(&part);
+           return error && error->code != api::ErrorCode::kNotLeading && is_temporary_refusal(*error);
+         });
+}
+
 }  // namespace
-
-// A read that two replicas may respond to. Whoever takes the attempt owns it; until then, nobody changes its call.
-class PartitionCaller::ReadRace {
- public:
-  explicit ReadRace(CallAttemptPtr attempt) : attempt_(std::move(attempt)) {}
-
-  // Both return nothing once the race is over.
-  CallAttemptPtr take() {
-    const os::MutexLock lock(mutex_);
-    return std::exchange(attempt_, nullptr);
-  }
-  std::optional<PartitionCall> copy_call() {
-    const os::MutexLock lock(mutex_);
-    if (!attempt_) return std::nullopt;
-    return *attempt_->call;
-  }
-
- private:
-  os::Mutex mutex_;
-  CallAttemptPtr attempt_ GUARDED_BY(mutex_);
-};
 
 void PartitionCaller::execute_tables(api::RequestPtr request, const net::CallContext& context, net::Done done) {
   auto call = std::make_shared<PartitionCall>();
@@ -279,8 +273,8 @@ void PartitionCaller::ask_leader(const RoutesPtr& routes, PartitionRoute& route,
 
 void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, Role role, const CallAttemptPtr& attempt,
                               RequestBatch* batch) {
-  const std::shared_ptr<PartitionCall>& call = attempt->call;
-  call->remember = true;  // it is asked again where no answer comes
+  const std::shared_ptr<PartitionCall> call = attempt->call;  // another thread may take the attempt while this is being sent
+  call->remember = true;                                      // it is asked again where no answer comes
   note_asked_node(*attempt, to);
   auto known = routes->routes.at(call->partition);
   std::optional<net::LinkBurst::Use> together;
@@ -288,18 +282,34 @@ void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, Role ro
   // A voter might lead, and acknowledge newer writes, before the response arrives.
   const PartitionPort* port = routes->port(call->partition);
   if (port && may_be_vouched_for(*call)) call->voucher = {port->replica(), port->term};
-  if (!suits_followers(*call) || call->properties().work == model::WorkClass::kBackground) {
-    return peers_->forward(to, *call, [this, attempt, known, role](cluster::ForwardAnswer answer) {
-      forward_responded(attempt, *known, role, std::move(answer));
-    });
+  // Group 0 does not remember its refusals, so a first copy that arrives late could still do what the second one was refused.
+  const bool follows_leader = role == Role::kLeader && call->partition != model::PartitionId{};
+  const ForwardedCalls::Ticket ticket = forwarded_.add(attempt, follows_leader ? to : model::NodeId{});
+  std::optional<ReadHedges::Ticket> hedged;
+  if (suits_followers(*call) && call->properties().work != model::WorkClass::kBackground) {
+    const auto size = call->operation().kind() == api::OperationKind::kItem ? ReadHedges::Size::kItem : ReadHedges::Size::kPage;
+    hedged = hedges_.watch(size, std::chrono::steady_clock::now(), [this, ticket, to] { hedge(ticket, to); });
   }
-  const auto race = std::make_shared<ReadRace>(attempt);
-  const auto size = call->operation().kind() == api::OperationKind::kItem ? ReadHedges::Size::kItem : ReadHedges::Size::kPage;
-  const auto ticket = hedges_.watch(size, std::chrono::steady_clock::now(), [this, race, to] { hedge(race, to); });
-  peers_->forward(to, *call, [this, race, ticket, known, role](cluster::ForwardAnswer answer) {
-    hedges_.forget(ticket);
-    if (const CallAttemptPtr won = race->take()) forward_responded(won, *known, role, std::move(answer));
+  peers_->forward(to, *call, [this, ticket, hedged, known, role](cluster::ForwardAnswer answer) {
+    if (hedged) hedges_.forget(*hedged);
+    if (const CallAttemptPtr won = forwarded_.take(ticket)) forward_responded(won, *known, role, std::move(answer));
   });
+  // A leader that was reported just before add() has not found this call.
+  if (follows_leader && known->leader != to.value) resend_superseded(call->partition);
+}
+
+// The former leader may be silent, and the link takes much longer to notice that than the group takes to replace it. It may also
+// have carried out a call, or may yet, so this is treated like a lost connection.
+void PartitionCaller::resend_superseded(model::PartitionId partition) {
+  const RoutesPtr routes = this->routes();
+  const PartitionRoute* route = routes ? routes->route(partition) : nullptr;
+  const model::NodeId leader(route ? route->leader.load() : 0);
+  if (!leader) return;
+  for (const CallAttemptPtr& attempt : forwarded_.take_superseded(partition, leader)) {
+    attempt->call = std::make_shared<PartitionCall>(*attempt->call);  // forward() may still be reading the first copy
+    attempt->doubtful = true;
+    answered(attempt, api::not_leading("The partition has a later leader"));
+  }
 }
 
 void PartitionCaller::forward_responded(const CallAttemptPtr& attempt, PartitionRoute& route, Role role,
@@ -317,8 +327,8 @@ void PartitionCaller::hedge_late_reads() {
 }
 
 // Only a success of the second replica counts. Errors and retries remain the business of the first attempt, which always ends.
-void PartitionCaller::hedge(const std::shared_ptr<ReadRace>& race, model::NodeId first) {
-  std::optional<PartitionCall> call = race->copy_call();
+void PartitionCaller::hedge(ForwardedCalls::Ticket ticket, model::NodeId first) {
+  std::optional<PartitionCall> call = forwarded_.copy_call(ticket);
   const RoutesPtr routes = this->routes();
   if (!call || !routes || routes->route(call->partition) == nullptr) return;
   const auto now = std::chrono::steady_clock::now();
@@ -334,8 +344,8 @@ void PartitionCaller::hedge(const std::shared_ptr<ReadRace>& race, model::NodeId
   }
   if (!second || second == first || second == peers_->self()) return;
   const Role role = second == leader ? Role::kLeader : Role::kFollower;
-  peers_->forward(second, *call, [this, race, known, first, second, role](cluster::ForwardAnswer answer) {
-    const CallAttemptPtr won = answer.result.ok() ? race->take() : nullptr;
+  peers_->forward(second, *call, [this, ticket, known, first, second, role](cluster::ForwardAnswer answer) {
+    const CallAttemptPtr won = answer.result.ok() ? forwarded_.take(ticket) : nullptr;
     if (!won) return;
     hedges_.mark_slow(first, std::chrono::steady_clock::now());
     won->asked = second;
@@ -348,8 +358,7 @@ void PartitionCaller::answered(const CallAttemptPtr& attempt, api::Result<api::A
   const auto code = result.ok() ? api::ErrorCode() : result.error().code;
   bool again = code == api::ErrorCode::kNotLeading;
   // Who refuses a write because there is too much to do says that nothing was done, and knows nothing of the attempt before.
-  if (attempt->doubtful && attempt->call->writes() && !result.ok())
-    again = api::is_retriable(result.error()) && code != api::ErrorCode::kInternalServerError;
+  if (attempt->doubtful && attempt->call->writes()) again = has_temporary_refusal(*attempt->call, result);
   if (const PartitionCall& call = *attempt->call;
       call.table && call.table->strong() && call.writes() && !call.properties().internal)
     forget_floors_of_journaled_write(routes(), call);

@@ -11,6 +11,7 @@
 
 #include "actors/partition/partition_port.h"
 #include "actors/partition/partition_server.h"
+#include "actors/router/forwarded_calls.h"
 #include "actors/router/peers.h"
 #include "actors/router/read_hedges.h"
 #include "actors/router/router_actor.h"
@@ -79,9 +80,10 @@ class PartitionCaller {
   void pause(uint32_t failures, std::function<void(bool)> then);
   // Sends reads that another node is slow to serve to a second replica. Call it every few milliseconds.
   void hedge_late_reads();
+  // Sends the calls again that wait for a former leader of the partition, and ignores whatever that node still responds.
+  void resend_superseded(model::PartitionId partition);
 
  private:
-  class ReadRace;
   enum class Role : uint8_t { kLeader, kFollower };
 
   void ask(const CallAttemptPtr& attempt, RequestBatch* batch);
@@ -95,7 +97,7 @@ class PartitionCaller {
   model::NodeId choose_reader(const Routes& routes, model::PartitionId id, model::NodeId leader, model::NodeId except,
                               ReadHedges::Time now);
   void forward_responded(const CallAttemptPtr& attempt, PartitionRoute& route, Role role, cluster::ForwardAnswer answer);
-  void hedge(const std::shared_ptr<ReadRace>& race, model::NodeId first);
+  void hedge(ForwardedCalls::Ticket ticket, model::NodeId first);
   void follower_responded(const CallAttemptPtr& attempt, api::Result<api::Answer> result);
   void answered(const CallAttemptPtr& attempt, api::Result<api::Answer> result);
 
@@ -107,6 +109,7 @@ class PartitionCaller {
   std::atomic<bool> expects_splits_{false};
   std::atomic<size_t> next_reader_{0};  // replicas that are equally near take turns
   ReadHedges hedges_;
+  ForwardedCalls forwarded_;
 };
 
 }  // namespace stator::actors

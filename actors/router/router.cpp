@@ -34,6 +34,11 @@ void Router::stop() {
   actor_.stop();
 }
 
+void Router::leaders_changed(std::vector<model::PartitionId> partitions) {
+  for (const model::PartitionId partition : partitions) caller_.resend_superseded(partition);
+  actor_.leaders_changed(std::move(partitions));
+}
+
 void Router::serve(std::shared_ptr<const PartitionCall> call, net::Done done, RequestBatch* batch) {
   RoutesPtr routes = this->routes();
   if (call->partition == model::PartitionId{}) return peers_->change_tables(*call, std::move(done));

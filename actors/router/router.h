@@ -67,7 +67,7 @@ class Router {
   bool expects_splits() const { return caller_.expects_splits(); }
 
   // These partitions have another leader, or none. Any thread.
-  void leaders_changed(std::vector<model::PartitionId> partitions) { actor_.leaders_changed(std::move(partitions)); }
+  void leaders_changed(std::vector<model::PartitionId> partitions);
   // Time has passed: parked calls and late reads are looked at. Any thread, every few milliseconds.
   void tick() {
     actor_.tick();

@@ -93,7 +93,10 @@ void RouterActor::count_waiting(const State& state) { waiting_count_.store(state
 
 void RouterActor::refuse(Input&& input) {
   const auto stopping = [] { return api::service_unavailable("The node is stopping", 50); };
-  if (auto* attempt = std::get_if<CallAttemptPtr>(&input)) (*attempt)->done(stopping());
+  if (auto* attempt = std::get_if<CallAttemptPtr>(&input)) {
+    const bool in_doubt = (*attempt)->doubtful && (*attempt)->call->writes();
+    (*attempt)->done(in_doubt ? api::internal_error("The node is stopping; the outcome of this request is unknown") : stopping());
+  }
   if (auto* pause = std::get_if<StepPause>(&input)) pause->then(false);
   if (auto* arrived = std::get_if<PartitionResult>(&input)) arrived->request->abandon(stopping());
 }

@@ -139,10 +139,11 @@ void LinkEnd::sweep() {
     const Nanos delay = now() - peer.heartbeat_sent;
     const bool heard = end && end->alive() && end->machine_.stands_until <= now() && peer.heartbeat_due == 0 &&
                        !Network::get().is_cut(end->machine_, machine_);
+    const bool resumes = now() - peer.heard_at > kSweepMax;  // the look at its clock may have been missed
     if (heard) peer.heard_at = now();
     const bool silent = now() - peer.heard_at > nanos(options_.limits.silence_max);
     if (silent && (peer.state == State::kUp || peer.incoming)) lose(node, peer, "it is silent");
-    if (heard && peer.state == State::kUp && (sweeps_ % kClockSweeps == 0 || delay >= kSweepMin)) {
+    if (heard && peer.state == State::kUp && (sweeps_ % kClockSweeps == 0 || delay >= kSweepMin || resumes)) {
       const Nanos ahead = end->machine_.wall_clock_ahead - machine_.wall_clock_ahead - delay;
       handler_.peer_clock(node, os::system_clock_micros() + static_cast<uint64_t>(ahead / kMicrosecond));
     }

@@ -21,8 +21,10 @@ constexpr uint64_t kOutageRunsDefault = 10;
 
 // The operating system closes the connections of a killed process, so its peers do not wait for an election timeout.
 constexpr Nanos kOutageAfterKillMax = 300 * kMillisecond;
-// Otherwise they may have to wait for LinkOptions::silence_max.
-constexpr Nanos kOutageAfterSilenceMax = 2 * kSecond;
+// This leaves time for a split vote, but not for LinkLimits::silence_max.
+constexpr Nanos kOutageAfterSilenceMax = 1'400 * kMillisecond;
+// A leader that cannot receive keeps sending heartbeats, until it notices that itself.
+constexpr Nanos kOutageAfterDeafnessMax = 2 * kSecond;
 constexpr Nanos kOutageObserved = 4 * kSecond;
 
 struct OutageLoad {
@@ -61,6 +63,19 @@ class OutageRun final : public Run {
     const Nanos outage = write_until(survivor, failed_at, failed_at + kOutageObserved);
     if (!elected()) throw simulation::Violation(std::string(load.name) + " has no new leader");
     return outage;
+  }
+
+  // Nothing is written, so the group rests. Its leader is far away, and sometimes stands still for a moment.
+  void disturb_a_resting_group() {
+    create_partition();
+    Host* const leader = leader_known_to(*cluster_.any());
+    Network::get().set_weather({.delay_min = 50 * kMillisecond, .delay_max = 60 * kMillisecond});
+    for (int step = 0; step < 1'000; ++step) {
+      if (step % 50 == 0) leader->machine.stands_until = now() + 100 * kMillisecond;
+      sleep(20 * kMillisecond);
+      if (leader_known_to(*cluster_.hosts()[leader->number % 3]) != leader)
+        throw simulation::Violation("the leader was replaced");
+    }
   }
 
  private:
@@ -133,11 +148,15 @@ TEST(OutageSimulation, TheLeaderIsCutOff) {
 }
 
 TEST(OutageSimulation, TheLeaderCannotReceive) {
-  expect_outage_at_most(kOutageAfterSilenceMax, [](Cluster& cluster, Host& leader) { cluster.deafen(leader); });
+  expect_outage_at_most(kOutageAfterDeafnessMax, [](Cluster& cluster, Host& leader) { cluster.deafen(leader); });
 }
 
 TEST(OutageSimulation, TheLeaderCannotSend) {
   expect_outage_at_most(kOutageAfterSilenceMax, [](Cluster& cluster, Host& leader) { cluster.silence(leader); });
+}
+
+TEST(OutageSimulation, ADistantLeaderOfARestingGroupStays) {
+  for_each_seed(simulation::Seeds::of_environment(2), [](uint64_t seed) { OutageRun(seed).disturb_a_resting_group(); });
 }
 
 }  // namespace

@@ -32,9 +32,9 @@ class ForwardingRun final : public RelayRun {
     serve(*entry_, increment_of("a"));
   }
 
-  void retry_each_kind_of_write() {
+  static std::vector<Request> each_kind_of_write() {
     const std::string statement = R"({"Statement":"UPDATE Relayed SET n = n + 1 WHERE k = 'a'"})";
-    std::vector<Request> writes{
+    return {
         increment_of("a"),
         new_request("ExecuteStatement", statement),
         new_request("BatchExecuteStatement", R"({"Statements":[)" + statement + "]}"),
@@ -42,8 +42,11 @@ class ForwardingRun final : public RelayRun {
         new_request("TransactWriteItems",
                     R"({"ClientRequestToken":"two","TransactItems":[{"Update":)" + increment_of("a").json + "}]}"),
     };
+  }
+
+  void retry_each_kind_of_write() {
     uint64_t count = 1;
-    for (Request& write : writes) {
+    for (Request& write : each_kind_of_write()) {
       for (Host* const node : {entry_, entry_, followers_[0], leader_}) {
         serve(*node, write);
         write.repeated = true;
@@ -59,6 +62,25 @@ class ForwardingRun final : public RelayRun {
     const Host::Attempt attempt = entry_->ask(increment_of("a"), 6 * kSecond);
     require(attempt.result && attempt.result->ok(), "the node does not repeat the write on another route");
     require_count(*entry_, "a", 2, "after a lost response");
+  }
+
+  // The leader commits a write, and stands still before its response has left. It resumes before the link gives it up.
+  void replace_a_leader_that_owes_a_response() {
+    uint64_t count = 1;
+    for (const Request& write : each_kind_of_write()) {
+      Host& leader = host(placements_known_to(*entry_).back().leader);
+      const Nanos resumes = now() + 1'300 * kMillisecond;
+      Network::get().cut(leader.machine, entry_->machine);
+      const std::jthread pauser([&leader, resumes] {
+        sleep(50 * kMillisecond);
+        leader.machine.stands_until = resumes;
+      });
+      serve(*entry_, write);
+      require(now() < resumes, std::string(write.operation) + " waits for the former leader");
+      Network::get().heal();
+      sleep(10 * kSecond);
+      require_count(*entry_, "a", ++count, "after a second copy of " + std::string(write.operation));
+    }
   }
 
   void read_from_a_deposed_leader() { depose_and_read(true); }
@@ -102,6 +124,10 @@ TEST(ForwardingSimulation, RetriesApplyOnce) { run_forwarding(false, &Forwarding
 TEST(ForwardingSimulation, RelayedRetriesApplyOnce) { run_forwarding(true, &ForwardingRun::retry_each_kind_of_write); }
 
 TEST(ForwardingSimulation, AWriteAppliesOnceIfTheRelayLosesItsResponse) { run_forwarding(true, &ForwardingRun::lose_a_response); }
+
+TEST(ForwardingSimulation, AWriteThatGoesToALaterLeaderAppliesOnce) {
+  run_forwarding(false, &ForwardingRun::replace_a_leader_that_owes_a_response);
+}
 
 TEST(ForwardingSimulation, ADeposedLeaderServesNoConsistentRead) {
   run_forwarding(false, &ForwardingRun::read_from_a_deposed_leader);
