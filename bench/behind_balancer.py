@@ -4,8 +4,8 @@
     deploy/python bench/behind_balancer.py --quick    one round, and a --connection-age of 10 s
 
 Each node has a network namespace, and HAProxy runs deploy/cluster/haproxy.cfg. One boto3 client and one JavaScript client,
-both with default settings, are each shared by several workers that call `ADD 1`. It exits with 1 if a call fails or a
-counter is wrong.
+both with default settings, are each shared by several workers that call `ADD 1`. Other clients send puts directly to two nodes while
+the third is silent. It exits with 1 if a call fails, a counter is wrong, or HAProxy drops a healthy node.
 """
 
 import argparse
@@ -20,12 +20,13 @@ import sys
 import tempfile
 import threading
 import time
+import uuid
 from collections.abc import Iterator
 from typing import Any
 
 import boto3
 from botocore.exceptions import BotoCoreError, ClientError
-from comparison import options, publish
+from comparison import open_loop, options, publish
 from comparison.results import Raw
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests"))
@@ -40,6 +41,7 @@ PYTHON_WORKERS = 10  # the size of boto3's pool
 JAVASCRIPT_WORKERS = 20
 # All workers call at the same moments. Otherwise two or three connections would carry everything, and might miss the failure.
 PAUSE_S = 0.1
+PUTS_PER_S = 100
 HANG_S = 90
 SPREAD_S = 120
 
@@ -74,6 +76,9 @@ class Benchmark:
     def __init__(self, network: networks.Network, nodes: Nodes, proxy: Balancer) -> None:
         self.network, self.nodes, self.proxy = network, nodes, proxy
         self.table = tables.create(nodes.client())
+        self.put_tables = {use: tables.create(nodes.client()) for use in ("busy", "idle")}
+        self.longest_puts = dict.fromkeys(self.put_tables, 0.0)
+        self.failed_puts = 0
         self.tallies: list[Tally] = []
         self.events: dict[str, Raw] = {}  # by kind: each SDK's longest call, and the retries of all rounds
 
@@ -116,8 +121,37 @@ class Benchmark:
 
     def silence(self, number: int) -> None:
         with self.application("silence", f"node {number} is silent"):
+            downs = self.proxy.count_downs()
             self.network.isolate(number, from_clients=True)
             time.sleep(8)
+        assert self.proxy.count_downs() == downs | {number: downs[number] + 1}, "HAProxy must drop the silent node, and no other"
+        self.network.heal()
+
+    @contextlib.contextmanager
+    def puts(self, use: str, silent: int, since: float = 0) -> Iterator[None]:
+        """Sends puts directly to the other nodes, and prints the longest. It counts from `since` if the clients start after the fault."""
+        others = [self.nodes.address(number) for number in self.nodes.numbers if number != silent]
+        put = open_loop.Client("PutItem", lambda: {"TableName": self.put_tables[use], "Item": {"pk": {"S": uuid.uuid4().hex}}}, PUTS_PER_S)
+        with open_loop.running(others, [put]) as calls:
+            yield
+        slowest, failed = max(calls, key=lambda call: call.ms), sum(1 for call in calls if call.error)
+        longest = slowest.ms / 1000 + (slowest.began - since if since else 0)
+        self.longest_puts[use] = max(self.longest_puts[use], longest)
+        self.failed_puts += failed
+        print(f"node {silent} is silent   {use} table  longest put  {longest:5.2f} s {failed:6} failed", flush=True)
+
+    def silence_beside_puts(self, number: int) -> None:
+        def leads_both_tables() -> bool:
+            known = {table["name"]: table["partitions"] for table in self.nodes.wait_until_whole()["tables"]}
+            return all(any(one["leader"] == number for one in known[name]) for name in self.put_tables.values())
+
+        wait_until(leads_both_tables, f"node {number} has its leaderships")
+        with self.puts("busy", number):
+            time.sleep(3)  # meanwhile, the groups of the other table go to rest
+            began = time.monotonic()
+            self.network.isolate(number, from_clients=True)
+            with self.puts("idle", number, since=began):
+                time.sleep(3)
         self.network.heal()
 
     def restart_all(self) -> None:
@@ -156,7 +190,7 @@ class Benchmark:
         stored = {item["pk"]["S"]: int(item["n"]["N"]) for item in items}
         wrong = [one for one in self.tallies if not 0 <= stored.get(one.key, 0) - one.acknowledged <= one.failed]
         print(f"{sum(one.acknowledged for one in self.tallies)} acknowledged calls; {len(wrong)} wrong counters", *wrong)
-        return not wrong and not any(one.failed for one in self.tallies)
+        return not wrong and not self.failed_puts and not any(one.failed for one in self.tallies)
 
 
 def main() -> int:
@@ -188,7 +222,7 @@ def main() -> int:
         nodes.start()
         benchmark = Benchmark(network, nodes, stack.enter_context(balancer(places)))
         victims = [1] if quick else [1, 2, 3]
-        for failure in benchmark.kill, benchmark.silence:
+        for failure in benchmark.kill, benchmark.silence, benchmark.silence_beside_puts:
             for number in victims:
                 failure(number)
         benchmark.restart_all()
@@ -197,6 +231,7 @@ def main() -> int:
             return 1
     chosen.binary = pathlib.Path(nodes.binary)
     raw = {"rounds": len(victims), "events": benchmark.events, "acknowledged": sum(one.acknowledged for one in benchmark.tallies)}
+    raw["longest_puts"] = benchmark.longest_puts
     publish.report("failover", {"command": options.command("bench/behind_balancer.py"), **raw}, chosen)
     return 0
 

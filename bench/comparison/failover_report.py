@@ -4,6 +4,7 @@ from comparison import tables
 from comparison.results import Raw
 
 EVENTS = {"kill": "A process is killed", "silence": "All packets of a node are dropped", "restart": "A rolling restart", "grow": "Three nodes are added"}
+PUT_TABLES = {"busy": "A table with 100 puts a second", "idle": "A table that was idle until then"}
 SDKS = ("boto3", "JavaScript")
 
 
@@ -14,7 +15,12 @@ def duration(seconds: float) -> str:
 def text(raw: Raw) -> str:
     rows = [[EVENTS[kind], *(duration(event["longest"][sdk]) for sdk in SDKS), str(event["retries"])] for kind, event in raw["events"].items()]
     table = tables.table("Event", [*(f"Longest call, {sdk}" for sdk in SDKS), "Retries"], rows)
-    return f"{table}\n\nNo call failed, and each of the {raw['acknowledged']:,} calls took effect exactly once."
+    puts = [[PUT_TABLES[use], duration(seconds)] for use, seconds in raw["longest_puts"].items()]
+    return (
+        f"{table}\n\nNo call failed, and each of the {raw['acknowledged']:,} calls took effect exactly once.\n\n"
+        "Clients that send puts directly to the other two nodes wait only for the elections. They do not retry, and no put failed.\n\n"
+        + tables.table("All packets of a node are dropped", ["Longest put"], puts)
+    )
 
 
 def headline(raw: Raw) -> str:

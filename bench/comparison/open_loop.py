@@ -8,10 +8,11 @@ import os
 import random
 import time
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Union
 
 TIMEOUT_S = 10.0
 CONNECTIONS_KEPT = 400  # for each port; with few, every burst would also measure new connections
+Port = Union[int, tuple[str, int]]  # on loopback, or with its host
 
 
 class Client(NamedTuple):
@@ -27,16 +28,17 @@ class Call(NamedTuple):
     error: str  # empty after a success
 
 
-async def _send(ports: Sequence[int], clients: Sequence[Client], continues: Callable[[], bool]) -> list[Call]:
+async def _send(ports: Sequence[Port], clients: Sequence[Client], continues: Callable[[], bool]) -> list[Call]:
     harness: Any = importlib.import_module("harness.exchanges")
     harness.CONNECTIONS_KEPT = CONNECTIONS_KEPT  # This affects only the clients' process.
     draw, rates = random.Random(1), [client.rate for client in clients]
     calls: list[Call] = []
 
-    async def call(client: Client, port: int) -> None:
+    async def call(client: Client, port: Port) -> None:
         body, began = client.body(), time.monotonic()
         try:
-            status, response = await exchanges.call(("127.0.0.1", port), client.operation, body, TIMEOUT_S)
+            address = ("127.0.0.1", port) if isinstance(port, int) else port
+            status, response = await exchanges.call(address, client.operation, body, TIMEOUT_S)
             error = "" if status == 200 else f"{status} {response.decode()}"
         except (harness.NotSent, harness.Unanswered) as failure:
             error = repr(failure)
@@ -53,7 +55,7 @@ async def _send(ports: Sequence[int], clients: Sequence[Client], continues: Call
 
 
 @contextlib.contextmanager
-def running(ports: Sequence[int], clients: Sequence[Client]) -> Iterator[list[Call]]:
+def running(ports: Sequence[Port], clients: Sequence[Client]) -> Iterator[list[Call]]:
     """Fills the list when the block ends. The clients have their own process, so that they never wait for the caller's interpreter."""
     context, parent = multiprocessing.get_context("fork"), os.getpid()
     stop, (receiver, sender) = context.Event(), context.Pipe(duplex=False)

@@ -182,10 +182,11 @@ def test_round_trips_and_failover_reach_their_pages_and_the_readme(root):
     counts = {"Put at the leader": 1.3, "Put at a follower": 2.4, "Consistent get at the leader": 1.5, "Consistent get at a follower": 1.6}
     events = {kind: {"longest": {"boto3": seconds, "JavaScript": 0.2}, "retries": 7} for kind, seconds in [("kill", 0.1), ("silence", 3)]}
     publish.save("round_trips", {"round_trip_ms": 20, "counts": counts}, root / "bench/results")
-    publish.save("failover", {"events": events, "acknowledged": 9}, root / "bench/results")
+    publish.save("failover", {"events": events, "acknowledged": 9, "longest_puts": {"idle": 0.6}}, root / "bench/results")
     publish.redraw(root)
     assert "| Put at a follower | 2.40 |" in (root / publish.BENCHMARKS).read_text()
     assert "| A process is killed | 0.10 s | 0.20 s | 7 |" in (root / publish.PERFORMANCE).read_text()
+    assert "| A table that was idle until then | 0.60 s |" in (root / publish.PERFORMANCE).read_text()
     readme = (root / "README.md").read_text()
     for title, figures in [("Latency between zones", ["1.3", "2.4", "1.6"]), ("Failover", ["0.20", "3.0"])]:
         assert re.findall(r"\d\.\d+", publish.readme_item(title).search(readme)[0]) == figures
