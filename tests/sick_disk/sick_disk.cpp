@@ -26,7 +26,11 @@ struct Fault {
   bool is_on() const { return delay_millis != 0 || error != 0; }
   // Returns false if the call has to fail. The delay is read again during a wait, so a test can end a hang.
   bool suffer() const {
-    for (int64_t waited = 0; waited < delay_millis; waited += kPollMillis) usleep(kPollMillis * 1'000);
+    int64_t waited = 0;
+    while (waited < delay_millis) {
+      usleep(kPollMillis * 1'000);
+      waited += kPollMillis;
+    }
     const int64_t code = error;
     if (code != 0) errno = static_cast<int>(code);
     return code == 0;
