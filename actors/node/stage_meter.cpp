@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <vector>
 
 #include "storage/files/health_files.h"
 
@@ -61,8 +62,9 @@ void StageMeter::refresh(const model::PerStage<bool>& wanted) {
   if (wanted[kReading] || reads_.times.get()->running) {
     (void)reads_.pool.try_run([this, seed = ++read_seed_] {
       const storage::StripedEngine& engine = storage_.store->items().engine();
-      reads_.time([&] { return storage::probe_reads(*storage_.files, engine.stripe(seed % engine.stripes()).path(), seed); },
-                  true);
+      std::vector<std::string> stripes;
+      for (size_t i = 0; i < engine.stripes(); ++i) stripes.push_back(engine.stripe(i).path());
+      reads_.time([&] { return storage::probe_reads(*storage_.files, stripes, seed); }, true);
     });
   }
   if (wanted[kApplying] && !storage_.disk->was_low()) {

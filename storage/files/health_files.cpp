@@ -5,7 +5,6 @@
 #include <chrono>
 #include <memory>
 #include <random>
-#include <vector>
 
 #include "storage/files/durable_file.h"
 #include "storage/files/status.h"
@@ -14,8 +13,19 @@ namespace stator::storage {
 namespace {
 
 constexpr size_t kProbeBytes = 4096;
-constexpr int kProbedBlocksMax = 16;
+constexpr uint64_t kProbedBlocksMax = 16;
 constexpr std::chrono::milliseconds kProbedReadsTime{1};  // reads from the page cache take less in all
+
+leveldb::Status read_any_block(FileSystem& files, const std::string& path, uint64_t random) {
+  uint64_t size = 0;
+  if (leveldb::Status found = files.GetFileSize(path, &size); !found.ok() || size == 0) return found;
+  leveldb::RandomAccessFile* raw = nullptr;
+  if (leveldb::Status opened = files.NewRandomAccessFile(path, &raw); !opened.ok()) return opened;
+  const std::unique_ptr<leveldb::RandomAccessFile> file(raw);
+  std::array<char, kProbeBytes> scratch{};
+  leveldb::Slice block;
+  return file->Read(random % size / kProbeBytes * kProbeBytes, kProbeBytes, &block, scratch.data());
+}
 
 std::string drain_mark_path(const std::string& folder) { return folder + "/stores/DRAINED"; }
 
@@ -43,26 +53,21 @@ Result<void> probe_new_file(FileSystem& files, const std::string& folder) {
   return {};
 }
 
-Result<void> probe_reads(FileSystem& files, const std::string& database, uint64_t seed) {
-  std::vector<std::string> names;
-  if (const leveldb::Status listed = files.GetChildren(database, &names); !listed.ok())
-    return Failure(to_error(listed, "Cannot time a read of the disk", database));
-  std::erase_if(names, [](const std::string& name) { return !name.ends_with(".ldb"); });
+// The databases take turns, since some may have no tables, or only cached ones.
+Result<void> probe_reads(FileSystem& files, const std::vector<std::string>& databases, uint64_t seed) {
   std::mt19937_64 random(seed);
-  std::array<char, kProbeBytes> scratch{};
-  const auto end = std::chrono::steady_clock::now() + kProbedReadsTime;
-  for (int i = 0; i < kProbedBlocksMax && !names.empty() && (i == 0 || std::chrono::steady_clock::now() < end); ++i) {
-    const std::string path = database + "/" + names[random() % names.size()];
-    uint64_t size = 0;
-    leveldb::RandomAccessFile* raw = nullptr;
-    leveldb::Status status = files.GetFileSize(path, &size);
-    if (status.ok() && size == 0) continue;
-    if (status.ok()) status = files.NewRandomAccessFile(path, &raw);
-    const std::unique_ptr<leveldb::RandomAccessFile> file(status.ok() ? raw : nullptr);
-    leveldb::Slice block;
-    if (status.ok()) status = file->Read(random() % size / kProbeBytes * kProbeBytes, kProbeBytes, &block, scratch.data());
+  std::chrono::steady_clock::duration taken{};
+  for (uint64_t i = 0; i < kProbedBlocksMax && taken < kProbedReadsTime; ++i) {
+    const auto begin = std::chrono::steady_clock::now();
+    const std::string& database = databases[(seed + i) % databases.size()];
+    std::vector<std::string> names;
+    leveldb::Status status = files.GetChildren(database, &names);
+    std::erase_if(names, [](const std::string& name) { return !name.ends_with(".ldb"); });
+    if (status.ok() && names.empty()) continue;
+    if (status.ok()) status = read_any_block(files, database + "/" + names[random() % names.size()], random());
     // A compaction may have removed the file since it was listed.
-    if (!status.ok() && !status.IsNotFound()) return Failure(to_error(status, "Cannot time a read of the disk", path));
+    if (!status.ok() && !is_missing_file(status)) return Failure(to_error(status, "Cannot time a read of the disk", database));
+    taken += std::chrono::steady_clock::now() - begin;
   }
   return {};
 }

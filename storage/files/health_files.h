@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "storage/files/env.h"
 #include "storage/files/error.h"
@@ -14,8 +15,8 @@ namespace stator::storage {
 Result<void> probe_disk(FileSystem& files, const std::string& folder);
 // Creates a file, writes to it and removes it. Like the storing of items, this needs an inode and a block, but no sync.
 Result<void> probe_new_file(FileSystem& files, const std::string& folder);
-// Reads random blocks of a database's table files, until one has probably come from the disk and not from the page cache.
-Result<void> probe_reads(FileSystem& files, const std::string& database, uint64_t seed);
+// Reads random blocks of the databases' table files, until one has probably come from the disk and not from the page cache.
+Result<void> probe_reads(FileSystem& files, const std::vector<std::string>& databases, uint64_t seed);
 
 // The change is durable when this returns.
 Result<void> set_drain_mark(FileSystem& files, const std::string& folder, bool drained);

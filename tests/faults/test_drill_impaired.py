@@ -50,9 +50,10 @@ def test_histories_stay_linearizable_while_the_leaders_disk_is_impaired(own_node
 
 
 def test_a_node_whose_reads_fail_hands_over_although_it_writes_nothing(own_nodes):
+    """All items have one partition key, so most of the store's databases have no table files."""
     nodes = own_nodes(cold_store=True, sick_disks=True)
-    table = tables.create(nodes.client())
-    keys = [{"pk": {"S": str(key)}} for key in range(400)]
+    table = tables.create(nodes.client(), sort_key=True)
+    keys = [{"pk": {"S": "one"}, "sk": {"S": str(key)}} for key in range(400)]
     tables.put_many(nodes.client(), table, [key | {"body": {"B": secrets.token_bytes(10_000)}} for key in keys])
     leader = settled_leader(nodes, table)
     client, fault = nodes.client(leader % 3 + 1), SICK_DISKS["failing_reads"]
