@@ -43,7 +43,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
     {ProblemKind::kNodeCrashing, "node_crashing", "warning", "StatorNodeCrashing", false,
      "Look for the cause in the node's log, and in the kernel's log for a lack of memory."},
     {ProblemKind::kNodeImpaired, "node_impaired", "warning", "StatorNodeImpaired", true,
-     "Repair the node's disk, network or master key, or restart it if it is stuck. Healthy nodes take over its work until then."},
+     "Repair the node's disk, network or master key, or restart it if it is stuck. Healthy nodes take over its work until then. "
+     "If all nodes are stuck, check their shared storage instead."},
     {ProblemKind::kLinkBroken, "link_broken", "warning", "StatorLinkBroken", true,
      "Repair the network between the two nodes. Until then, do not stop the node that relays their traffic."},
     {ProblemKind::kRebuilding, "rebuilding", "warning", "StatorNodeRebuilding", true,

@@ -50,17 +50,20 @@ void StallJudge::follow_stalls(const Activity& activity) {
   }
   std::map<int, Stall> jobs;
   std::map<int, Stall> reads;
+  std::map<int, int64_t> writes;
   for (const auto& [id, thread] : activity.threads) {
     const auto before = previous_.threads.find(id);
-    if (!activity.executors.contains(thread.executor)) continue;
     const bool is_known = before != previous_.threads.end();
+    const bool is_same_call = is_known && before->second.disk_call == thread.disk_call;
+    if (thread.disk == DiskUse::kWrite && is_same_call) writes[id] = writes_[id] + 1;
+    if (!activity.executors.contains(thread.executor)) continue;
     if (is_known && before->second.job == thread.job) jobs[id] = jobs_[id];
-    if (thread.disk == DiskUse::kRead)
-      reads[id] = is_known && before->second.disk_call == thread.disk_call ? reads_[id] : Stall{};
+    if (thread.disk == DiskUse::kRead) reads[id] = is_same_call ? reads_[id] : Stall{};
   }
   queues_ = std::move(queues);
   jobs_ = std::move(jobs);
   reads_ = std::move(reads);
+  writes_ = std::move(writes);
 }
 
 StallCause StallJudge::cause_from(int id, const ThreadActivity& thread) const {
@@ -123,8 +126,11 @@ StallVerdict StallJudge::judge(Activity activity) {
     const ExecutorActivity& executor = activity.executors.at(id);
     conclude(stall, executor, executor.stage.value_or(model::Stage::kExecutors));
   }
+  // The thread that writes may be a helper of the job that waits for it.
+  const bool write_hangs = std::ranges::any_of(writes_, [](const auto& write) { return write.second >= kStuckSamples; });
   for (auto& [thread, stall] : jobs_) {
     conclude(stall, executor_of(thread), std::nullopt);
+    if (write_hangs && stall.samples >= kStuckSamples) background.insert(executor_of(thread).name);
     if (const auto stage = executor_of(thread).stage) ++verdict.stalls.pending[*stage];
   }
   for (auto& [thread, stall] : reads_) {

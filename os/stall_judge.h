@@ -67,6 +67,7 @@ class StallJudge {
   std::map<uint64_t, Stall> queues_;  // by executor
   std::map<int, Stall> jobs_;         // by thread
   std::map<int, Stall> reads_;        // likewise; only those of jobs
+  std::map<int, int64_t> writes_;     // by thread: the samples for which its write has run
   bool wants_states_ = false;
   std::optional<int64_t> stop_samples_;  // negative during the drain delay
 };

@@ -101,7 +101,8 @@ void HealthKeeper::check() {
   send_reports(own);
   follow_full_disks();
   if (changed) {
-    log_verdict(own.verdict, judgement.stage);
+    const bool names_stage = own.verdict.has_any({cluster::Impairment::kDiskHung, cluster::Impairment::kDiskSlow});
+    log_verdict(own.verdict, names_stage ? judgement.stage : std::nullopt);
     reports_.send_all(std::nullopt);
   }
   if (view_.publish_link_slow(own.link_slow)) {

@@ -174,6 +174,18 @@ TEST_F(StallJudgeTest, ABackgroundStallHoldsUpNoStageButStillEndsTheProcess) {
   EXPECT_EQ(after(54).exit, StallExit::kStuck);
 }
 
+TEST_F(StallJudgeTest, AJobBehindAWriteThatHangsIsABackgroundStallUntilWorkWaits) {
+  pool().waiting = false;
+  other() = {.disk = DiskUse::kWrite, .state = ThreadState::kAsleep};
+  EXPECT_EQ(after(100, [&] { ++other().disk_call; }).stalls.background, "");
+  const Stalls stalls = after(7).stalls;
+  EXPECT_EQ(stalls.background, "reader");
+  EXPECT_EQ(stalls.stuck, "");
+  pool().waiting = true;
+  EXPECT_EQ(after(7).stalls.stuck, "reader");
+  EXPECT_EQ(after(1).stalls.background, "");
+}
+
 TEST_F(StallJudgeTest, AWaitCountsForTheStageOfItsExecutor) {
   pool().stage = model::Stage::kApplying;
   const Stalls stalls = after(3).stalls;
