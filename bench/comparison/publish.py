@@ -14,6 +14,7 @@ from comparison import (
     chart,
     cluster,
     cluster_size,
+    contention_report,
     docs,
     failover_report,
     fill,
@@ -51,6 +52,7 @@ SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "cluster_size": ("bench/cluster_size.py", cluster_size.text),
     "scale_out": ("bench/scale_out.py", scale_out.text),
     "round_trips": ("bench/round_trips.py", round_trips_report.text),
+    "contention": ("bench/contention.py", contention_report.text),
     "failover": ("bench/behind_balancer.py", failover_report.text),
     "background": ("bench/background.py", background_report.text),
     "vectors": ("bench/vectors.py", vector_report.text),
@@ -66,7 +68,7 @@ def check(part: str, raw: Raw) -> None:
         reasons = [results.fill_too_short(len(run["rates"]) * run["interval"], run["interval"]) for run in raw["servers"].values()]
     elif part == "background":
         reasons = [background_report.too_short(raw)]
-    elif part in ("round_trips", "failover"):  # Their scripts have a fixed duration.
+    elif part in ("round_trips", "contention", "failover"):  # Their scripts have a fixed duration.
         reasons = []
     else:
         reasons = [results.too_short(raw["rounds"], raw["seconds"])]
