@@ -94,6 +94,8 @@ Metrics::Metrics(std::string_view version, std::string_view commit)
           "Actions of transactions that failed because another transaction held the item.")),
       transaction_recoveries_total(counter(registry_, "stator_transaction_recoveries_total",
           "Locks that a partition resolved itself because the transaction's coordinator did not.")),
+      transaction_unresolved_reads_total(counter(registry_, "stator_transaction_unresolved_reads_total",
+          "Consistent reads of a locked item that could not learn whether its transaction was decided.")),
       transaction_locks(gauge(registry_, "stator_transaction_locks",
           "Items locked by transactions, in partitions that this node leads.")),
       archive_lag_seconds(gauge(registry_, "stator_archive_lag_seconds",

@@ -175,6 +175,7 @@ class Metrics {
   // Transactions (docs/develop/transactions.md).
   prometheus::Counter& transaction_conflicts_total;   // actions that met another transaction for too long
   prometheus::Counter& transaction_recoveries_total;  // locks that were ended since nobody else did
+  prometheus::Counter& transaction_unresolved_reads_total;
   prometheus::Gauge& transaction_locks;               // items that are held, of the partitions led here
   // The archive (docs/operate/backups.md), of the tables that this node archives.
   prometheus::Gauge& archive_lag_seconds;                    // for how long a change has waited for it, at most

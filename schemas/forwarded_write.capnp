@@ -103,6 +103,8 @@ struct ForwardedWrite {
     repeated @8 :Bool;
     locks @9 :List(Lock);
     actions @10 :List(Action);    # the client's, in the phases that have them
+    voucherReplica @11 :UInt64;   # as in Forward, for a step that only reads
+    voucherTerm @12 :UInt64;
 
     struct Lock {
       table @0 :Data;

@@ -96,7 +96,7 @@ net::LinkIdentity ClusterView::identity() const {
   identity.formats_max = config.formats_max;
   identity.active_version = current ? current->active_version : cluster::kLogFormatVersionMin;
   identity.features = api::wire::kReadsIndexWrites | cluster::kReadsStatements | cluster::kReadsHealthReports |
-                      cluster::kReadsJobLeases | cluster::kReadsLinkSlow;
+                      cluster::kReadsJobLeases | cluster::kReadsLinkSlow | cluster::kReadsInquiries;
   identity.version = config.cluster->version;
   return identity;
 }

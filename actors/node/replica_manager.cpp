@@ -246,6 +246,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   port->awake = true;
   port->room = std::make_shared<ReplicaRoom>(*parts_.storage.disk);
   const model::Table* applied_table = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).table();
+  port->held->lock_filter = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).locks().filter();
   port->held->deleted = applied_table != nullptr && applied_table->deleted != model::Stamp{};
   port->upkeep = std::make_shared<UpkeepPort>(mailbox, partition.range_epoch);
   if (partition.split) parts_.router.expect_splits();  // it began before a restart, perhaps with other settings
@@ -514,6 +515,7 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
     if (machine.table() && machine.table()->deleted != model::Stamp{}) port->held->deleted = true;
     port->held->strong.store(machine.table() && machine.table()->strong(), std::memory_order_release);
+    port->held->lock_filter.store(machine.locks().filter(), std::memory_order_release);
     const uint64_t changes = machine.changes_shown();
     const uint64_t before = port->changes.exchange(changes, std::memory_order_relaxed);
     if (changes != before && replica.serving())

@@ -37,6 +37,9 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
     return done(cluster::ForwardAnswer{
         api::service_unavailable("The node that leads the item's partition knows no PartiQL yet: it has to be upgraded", 1000),
         0});
+  if (call.is_step() && call.step().phase == api::TransactionPhase::kInquire &&
+      view_.peers.of(to)->lacks(cluster::kReadsInquiries))
+    return done(cluster::ForwardAnswer{api::unknown_operation(), 0});
   cluster::Forward out;
   out.partition = call.partition;
   out.part = call.part;

@@ -33,6 +33,9 @@ class HeldRange {
   std::atomic<bool> strong{false};
   // The log says that clients have deleted the table, which maps may not know.
   std::atomic<bool> deleted{false};
+  // cluster::Locks::filter(), as of an entry that the store has. A split clears bits after it has changed the range, so a read
+  // loads this before it calls holds().
+  std::atomic<uint64_t> lock_filter{0};
   // The requests for these items. Reads count themselves when they end, which may be after the port is gone.
   LoadMeter load;
 

@@ -41,7 +41,8 @@ double read_units_of(const api::Answer& response) {
 
 void LoadMeter::count_write(const PartitionCall& call) {
   const uint64_t items = std::max<size_t>(call.keys.size(), 1);
-  if (call.is_step() && call.step().reads()) return count(kLeaderRead, items, cluster::read_cost_micros(items, 0, 0), call);
+  if (call.is_step() && (call.step().reads() || call.step().phase == api::TransactionPhase::kInquire))
+    return count(kLeaderRead, items, cluster::read_cost_micros(items, 0, 0), call);
   uint64_t bytes = call.body ? call.body->size() : call.forwarded_bytes;
   if (call.operation().kind() == api::OperationKind::kBatch)  // other partitions may have some of its parts
     bytes = bytes * items / static_cast<const api::BatchOperation&>(call.operation()).parts(*call.request).size();

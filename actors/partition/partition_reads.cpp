@@ -5,6 +5,7 @@
 #include "actors/runtime/clock.h"
 #include "api/operations/items/batch_get_item.h"
 #include "api/operations/items/page_operation.h"
+#include "cluster/transactions/locks.h"
 #include "model/assert.h"
 #include "model/limits.h"
 #include "model/size.h"
@@ -17,7 +18,7 @@ namespace {
 constexpr uint64_t kBatchHeldMax = 64 * 1024 * 1024;
 
 api::Result<api::ItemAnswer> read_item(const api::Request& request, std::string_view key, const model::Table& table,
-                                       const StoreView& view) {
+                                       const api::ItemView& view) {
   const auto& operation = static_cast<const api::ItemOperation&>(*request.operation);
   api::Evaluation evaluation = operation.evaluate_routed(table, view, request, key, model::Stamp{wall_clock_micros()});
   if (auto* error = std::get_if<api::Error>(&evaluation)) return api::Failure(std::move(*error));
@@ -25,7 +26,7 @@ api::Result<api::ItemAnswer> read_item(const api::Request& request, std::string_
   return std::get<api::ItemAnswer>(std::get<api::Answer>(std::move(evaluation)));
 }
 
-api::Result<api::Answer> read_page_part(const PartitionCall& call, const StoreView& view, const NodeMemory& memory) {
+api::Result<api::Answer> read_page_part(const PartitionCall& call, const api::ItemView& view, const NodeMemory& memory) {
   const auto& part = std::get<cluster::PagePart>(call.part);
   const auto& operation = static_cast<const api::PageOperation&>(call.operation());
   auto page = operation.evaluate(*call.table, view, *call.request, part.range, part.before);
@@ -63,17 +64,49 @@ api::BatchAnswer read_batch_parts(const PartitionCall& call, const StoreView& vi
   return parts;
 }
 
+cluster::LockedRead::LockRows lock_rows_of(const StoreView& view) {
+  return [&view](std::string_view key) { return view.row(model::RowKind::kLock, key); };
+}
+
 }  // namespace
 
-api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, Throttle& throttle,
-                                        const std::optional<Throttle::Read>& charged, LoadMeter& load, const NodeMemory& memory) {
+std::vector<std::string> keys_that_may_be_locked(const PartitionCall& call, uint64_t filter) {
+  std::vector<std::string> keys;
+  if (call.properties().internal || !call.consistent()) return keys;
+  const auto add = [&](const std::string& key) {
+    if ((filter & cluster::Locks::filter_bit(key)) != 0) keys.push_back(key);
+  };
+  if (const auto* page = std::get_if<cluster::PagePart>(&call.part)) {
+    if (!call.is_search() && static_cast<const api::PageRequest&>(*call.request).one_item) add(page->range.from);
+  } else {
+    std::ranges::for_each(call.keys, add);
+  }
+  return keys;
+}
+
+api::Result<std::unique_ptr<cluster::LockedRead>> find_locks(const model::Table& table, const std::vector<std::string>& keys,
+                                                             const StoreView& view) {
+  auto read = std::make_unique<cluster::LockedRead>();
+  for (const std::string& key : keys) {
+    if (auto found = read->find_lock(table, key, lock_rows_of(view)); !found.ok()) return api::Failure(std::move(found.error()));
+  }
+  if (read->inquiries().empty()) read.reset();
+  return read;
+}
+
+api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, const cluster::LockedRead* locked,
+                                        Throttle& throttle, const std::optional<Throttle::Read>& charged, LoadMeter& load,
+                                        const NodeMemory& memory) {
+  std::optional<cluster::LockedRead::View> past_locks;
+  if (locked != nullptr) past_locks.emplace(*locked, view, lock_rows_of(view));
+  const api::ItemView& items = past_locks ? static_cast<const api::ItemView&>(*past_locks) : view;
   // Reads that were admitted together may find the memory taken by the first ones.
   if (call.forwarded_bytes != 0 && memory.requests->is_full() && !is_result_required(call)) return no_request_memory();
   const auto item = [&](const api::Request& request, std::string_view key) -> api::Result<api::ItemAnswer> {
     if (charged) {
       if (auto refused = throttle.refuse(*charged, key)) return api::Failure(std::move(*refused));
     }
-    auto response = held_item(memory, call, read_item(request, key, *call.table, view));
+    auto response = held_item(memory, call, read_item(request, key, *call.table, items));
     if (charged && response.ok()) throttle.take(*charged, key, response->capacity.read_units, load);
     return response;
   };
@@ -84,7 +117,7 @@ api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreVi
       return api::Answer(std::move(*answer));
     }
     case api::OperationKind::kPage: {
-      if (!charged) return read_page_part(call, view, memory);
+      if (!charged) return read_page_part(call, items, memory);
       const auto& part = std::get<cluster::PagePart>(call.part);
       const auto& request = static_cast<const api::PageRequest&>(*call.request);
       const std::string_view key = request.condition_on_keys() != nullptr ? part.range.from : std::string_view();
@@ -92,7 +125,7 @@ api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreVi
       if (part.before.scanned_count == 0) {
         if (auto refused = throttle.refuse(*charged, key)) return api::Failure(std::move(*refused));
       }
-      auto page = read_page_part(call, view, memory);
+      auto page = read_page_part(call, items, memory);
       if (!page.ok()) return page;
       throttle.take(*charged, key, api::added_read_units(request, std::get<api::PageAnswer>(*page), part.position), load);
       return page;

@@ -363,7 +363,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
   }
   if (step.phase == api::TransactionPhase::kDecide || step.phase == api::TransactionPhase::kCommit)
     done = port.upkeep->after_indexes(std::move(done));
-  WriteCall write = step_call(call->request, call->keys, std::move(done), call->repeated);
+  WriteCall write = step_call(call->request, call->keys, std::move(done), call->repeated, call->voucher);
   write.ticket = call->ticket();
   port.write(std::move(write), batch);
 }
@@ -407,21 +407,18 @@ struct PartitionServer::ItemsRead {
   net::Done done;
   bool synced = false;
   bool needs_disk = false;
+  std::unique_ptr<cluster::LockedRead> locked = nullptr;  // null unless it has met locks
 
   void operator()(const api::Error* error) {
     if (error) return done(api::Failure(*error));
+    const uint64_t lock_filter = held->lock_filter.load(std::memory_order_acquire);
     // Asked now, when all is applied that a consistent read is to see.
     if (!held->holds(*call)) return done(api::not_leading("The item belongs to another partition since a split"));
     if (held->strong.load(std::memory_order_acquire) && !synced && must_see_other_regions(*call)) [[unlikely]]
       return done(api::consistency_is_changing());
+    if (lock_filter != 0 && !locked && stops_at_locks(lock_filter)) [[unlikely]] return;
     auto answer = evaluate();
-    if (!answer) {
-      needs_disk = true;
-      storage::ReaderPool& pool = server.streams_.readers->for_disk();
-      os::WorkTicket ticket = call->ticket();
-      ticket.begin_wait(os::WorkClock::now());
-      return submit_read(pool, {std::move(*this), std::move(ticket)});
-    }
+    if (!answer) return start_again_on_disk();
     // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
     if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());
     // A page may go on to wait at its next partition.
@@ -431,23 +428,82 @@ struct PartitionServer::ItemsRead {
 
   bool is_page() const { return call->operation().kind() == api::OperationKind::kPage; }
 
-  // Returns nothing if the item is not in memory.
-  std::optional<api::Result<api::Answer>> evaluate() const {
-    const bool searches = call->is_search();
-    const auto* page = searches ? nullptr : std::get_if<cluster::PagePart>(&call->part);
-    StoreView view = page != nullptr ? StoreView::as_of_now(server.items_, partition, space, page->range)
-                                     : StoreView(server.items_, partition, space, server.vectors_);
+  // Moves this read into a job of its own.
+  ReadCall next_job() {
+    os::WorkTicket ticket = call->ticket();
+    ticket.begin_wait(os::WorkClock::now());
+    return {std::move(*this), std::move(ticket)};
+  }
+
+  void start_again_on_disk() {
+    needs_disk = true;
+    storage::ReaderPool& pool = server.streams_.readers->for_disk();
+    submit_read(pool, next_job());
+  }
+
+  void prepare(StoreView& view) const {
     if (!needs_disk && call->operation().kind() == api::OperationKind::kItem) {
       view.stay_in_memory();
     } else {
       view.yield_to(*server.streams_.readers, call->table->id, kept_by_read(*call));
     }
+  }
+
+  // Returns false if the items can be read now. Otherwise the read has failed, or goes on elsewhere.
+  bool stops_at_locks(uint64_t filter) {
+    const std::vector<std::string> keys = keys_that_may_be_locked(*call, filter);
+    if (keys.empty()) return false;
+    StoreView view(server.items_, partition, space);
+    prepare(view);
+    auto found = find_locks(*call->table, keys, view);
+    if (view.take_miss()) {
+      start_again_on_disk();
+    } else if (!found.ok()) {
+      done(api::Failure(std::move(found.error())));
+    } else if (*found) {
+      locked = std::move(*found);
+      inquire();
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  void inquire() {
+    using Responses = std::vector<std::optional<api::Result<api::Answer>>>;
+    if (call->trace) call->trace->enter(model::RequestPhase::kReplication, os::WorkClock::now());
+    const LockServices& services = server.locks_;
+    const std::vector<cluster::LockedRead::Inquiry> inquiries = locked->inquiries();  // a copy, as the read may end first
+    const auto gathered = std::make_shared<Gather<Responses::value_type>>(
+        inquiries.size(), [read = std::move(*this)](const Responses& responses) mutable { read.inquired(responses); });
+    for (size_t i = 0; i < inquiries.size(); ++i)
+      services.inquire(inquiries[i].names, [gathered, i](api::Result<api::Answer> said) { gathered->set(i, std::move(said)); });
+  }
+
+  void inquired(const std::vector<std::optional<api::Result<api::Answer>>>& responses) {
+    for (size_t i = 0; i < responses.size(); ++i) {
+      if (auto taken = locked->on_response(i, *responses[i]); !taken.ok()) return done(api::Failure(std::move(taken.error())));
+    }
+    const RoutesPtr routes = server.locks_.routes();
+    PartitionPort* port = routes ? routes->port(partition) : nullptr;
+    if (port == nullptr || port->held != held) return done(api::not_leading("The replica was closed during the read"));
+    const bool confirms = locked->needs_confirmation();
+    confirms ? port->read(true, next_job()) : port->read_here(next_job());
+  }
+
+  // Returns nothing if the item is not in memory.
+  std::optional<api::Result<api::Answer>> evaluate() const {
+    const bool searches = call->is_search();
+    const auto* page = searches || locked ? nullptr : std::get_if<cluster::PagePart>(&call->part);
+    StoreView view = page != nullptr ? StoreView::as_of_now(server.items_, partition, space, page->range)
+                                     : StoreView(server.items_, partition, space, server.vectors_);
+    prepare(view);
     if (searches) return search_partition(*call, view, *held, server.stopping_);
     const std::optional<Throttle::Read> charged = server.throttle_.charged_read(*call);
-    auto response = read_partition(*call, view, server.throttle_, charged, held->load, *server.memory_);
+    auto response = read_partition(*call, view, locked.get(), server.throttle_, charged, held->load, *server.memory_);
     if (view.take_miss()) return std::nullopt;
     // Without a snapshot, the rows of the other half may have gone during a long wait.
-    if (!is_page() && (needs_disk || call->keys.size() > 1) && !held->holds(*call))
+    if ((locked || (!is_page() && (needs_disk || call->keys.size() > 1))) && !held->holds(*call))
       return api::Result<api::Answer>(api::not_leading("The partition has split during the read"));
     if (response.ok() && !call->properties().internal) held->load.count_read(*call, *response, charged && charged->limited);
     return response;

@@ -24,6 +24,12 @@ struct SearchServices {
   storage::VectorCaches* vectors = nullptr;
 };
 
+// What a consistent read needs from the router when it meets a lock.
+struct LockServices {
+  std::function<void(const std::shared_ptr<const api::TransactionNames>&, net::Done)> inquire;  // as Transactions::inquire()
+  std::function<RoutesPtr()> routes;
+};
+
 class PartitionServer {
  public:
   // All outlive this.
@@ -38,6 +44,9 @@ class PartitionServer {
   // Tells whether a node reports a full disk. Set it before the first call.
   using FullDisks = std::function<bool(model::NodeId)>;
   void set_full_disks(FullDisks is_full) { is_full_ = std::move(is_full); }
+
+  // Before the first call.
+  void set_lock_services(LockServices locks) { locks_ = std::move(locks); }
 
   // Before the first call; it outlives this.
   void set_memory(const NodeMemory& memory) { memory_ = &memory; }
@@ -91,6 +100,7 @@ class PartitionServer {
   const NodeMemory* memory_ = nullptr;
   storage::VectorCaches* const vectors_;
   StrongAccess* strong_ = nullptr;
+  LockServices locks_;
   FullDisks is_full_ = [](model::NodeId) { return false; };
   std::atomic<bool> stopping_{false};
   storage::ReaderPool searchers_;  // a vector search may take seconds, so it never occupies a reader

@@ -8,9 +8,10 @@
 
 namespace stator::actors {
 
-WriteCall step_call(api::RequestPtr step, std::vector<std::string> keys, net::Done done, bool repeated) {
+WriteCall step_call(api::RequestPtr step, std::vector<std::string> keys, net::Done done, bool repeated,
+                    raft::ReadVoucher voucher) {
   auto rows = cluster::rows_of_step(static_cast<const api::TransactionStepRequest&>(*step), std::move(keys));
-  return {cluster::step_action(std::move(step), std::move(rows)), std::nullopt, std::move(done), repeated};
+  return {cluster::step_action(std::move(step), std::move(rows), voucher), std::nullopt, std::move(done), repeated};
 }
 
 }  // namespace stator::actors

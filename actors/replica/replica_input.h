@@ -37,7 +37,8 @@ struct WriteCall {
 };
 
 // A step of a transaction. `keys`: of its parts.
-WriteCall step_call(api::RequestPtr step, std::vector<std::string> keys, net::Done done, bool repeated);
+WriteCall step_call(api::RequestPtr step, std::vector<std::string> keys, net::Done done, bool repeated,
+                    raft::ReadVoucher voucher = {});
 
 // What a node asks of group 0 (cluster/log/metadata_command.h).
 struct MetadataCall {

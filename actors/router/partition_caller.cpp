@@ -23,6 +23,7 @@ void note_asked_node(CallAttempt& attempt, model::NodeId node) {
 // A voucher covers what was written before the call left this node. That suffices for clients' reads of items, whereas streams
 // and internal readers also draw conclusions from the time at the leader.
 bool may_be_vouched_for(const PartitionCall& call) {
+  if (call.is_step()) return call.step().only_reads();
   return !call.properties().internal && !call.operation().of_streams() && !call.writes();
 }
 

@@ -27,7 +27,9 @@ Router::Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, P
       actor_([this](const CallAttemptPtr& attempt) { caller_.retry(attempt); }),
       caller_(server_, peers, actor_, std::bind_front(&Router::route, this)),
       searches_(caller_),
-      transactions_(caller_, metrics) {}
+      transactions_(caller_, metrics) {
+  server_.set_lock_services({std::bind_front(&Transactions::inquire, &transactions_), [this] { return routes(); }});
+}
 
 void Router::stop() {
   server_.stop_searches();

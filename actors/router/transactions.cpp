@@ -91,7 +91,8 @@ struct Transactions::Run {
   std::shared_ptr<const Located> located;
   api::TransactionId transaction{};
   api::TransactionId digest{};
-  Clock::time_point reads_until;  // of TransactGetItems
+  model::Stamp begun;
+  Clock::time_point retries_until;  // after a conflict, or a change between the rounds of a read
   uint32_t attempts = 0;
 
   std::shared_ptr<const api::TransactionNames> names;  // of this attempt
@@ -194,7 +195,8 @@ api::Result<void> Transactions::begin(const api::RequestPtr& request, const net:
   run->context.batch = nullptr;
   run->located = std::move(*located);
   run->transaction = context.request_id;
-  run->reads_until = std::min(context.deadline, Clock::now() + kTransactionReadMax);
+  run->begun = {wall_clock_micros()};
+  run->retries_until = std::min(context.deadline, Clock::now() + (run->writes() ? kTransactionRetryMax : kTransactionReadMax));
   if (run->writes()) {
     if (const std::string& token = run->typed().token; !token.empty()) {
       run->transaction = id_of_token(context.token_scope == 0 ? token : token + '\0' + std::to_string(context.token_scope));
@@ -213,7 +215,7 @@ std::shared_ptr<const api::TransactionNames> Transactions::new_names(const Run& 
   names->transaction = run.transaction;
   names->call = run.context.request_id;
   names->attempt = new_id();
-  names->begun = {wall_clock_micros()};
+  names->begun = run.begun;
   names->home_table = run.located->items.front().table;
   names->home_key = run.located->items.front().key;
   names->home_id = run.located->items.front().table_id;
@@ -239,10 +241,12 @@ void Transactions::attempt(const RunPtr& run, RequestBatch* batch) {
   {
     const os::MutexLock lock(run->mutex);
     if (run->writes()) {
-      run->writing.emplace(run->names, run->located->items, run->groups, run->context.repeated);
+      const bool retries = run->attempts < kTransactionAttemptsMax && Clock::now() < run->retries_until;
+      run->writing.emplace(run->names, run->located->items, run->groups, run->context.repeated, retries);
       sends = run->writing->begin();
     } else {
-      run->reading.emplace(run->groups);
+      auto earlier = run->reading ? run->reading->marks() : cluster::TransactionReading::Marks();
+      run->reading.emplace(run->groups, std::move(earlier));
       sends = run->reading->begin();
     }
   }
@@ -277,7 +281,6 @@ void Transactions::send_actions(const RunPtr& run, const TransactionSend& send, 
   auto step = cluster::step_of_actions(send, run->names, run->parts(), members);
   step->region = run->request->region;
   step->digest = run->digest;
-  step->repeated = run->context.repeated;
   step->body = run->context.body;
   std::vector<std::string> keys;
   for (const uint32_t i : members) keys.push_back(run->located->items[i].key);
@@ -325,7 +328,7 @@ void Transactions::end(const RunPtr& run, TransactionEnd end) {
   const Clock::time_point now = Clock::now();
   if (end == TransactionEnd::kAgain) {
     const bool in_time =
-        run->writes() ? now < run->context.deadline && run->attempts < kTransactionAttemptsMax : now < run->reads_until;
+        run->writes() ? now < run->context.deadline && run->attempts < kTransactionAttemptsMax : now < run->retries_until;
     if (in_time) return attempt(run, nullptr);
   }
   api::Result<api::BatchAnswer> answer = run->take_answer();
@@ -359,6 +362,28 @@ void Transactions::step(TransactionPhase phase, std::shared_ptr<const api::Trans
   fan_out->deadline = deadline;
   fan_out->done = std::move(done);
   run_fan_out(fan_out, std::move(locks), 0, false);
+}
+
+void Transactions::inquire(const std::shared_ptr<const api::TransactionNames>& names, net::Done done) {
+  struct Waiting {
+    net::Done done;
+    std::atomic_flag ended = {};
+  };
+  const Clock::time_point deadline = Clock::now() + kInquiryTimeout;
+  const auto end = [this, deadline, waiting = std::make_shared<Waiting>(std::move(done))](api::Result<api::Answer> result) {
+    if (waiting->ended.test_and_set()) return;
+    net::Done respond = std::move(waiting->done);
+    if (result.ok() || result.error().code == api::ErrorCode::kResourceNotFound) return respond(std::move(result));
+    if (Clock::now() < deadline && result.error().code != api::ErrorCode::kUnknownOperation)
+      return respond(api::service_unavailable("The transaction that has locked the item cannot be looked up now; retry", 50));
+    metrics_.transaction_unresolved_reads_total.Increment();
+    api::BatchAnswer undecided;
+    undecided.note = cluster::encode_step_note({});
+    respond(api::Answer(std::move(undecided)));
+  };
+  // The deadline does not end a step that a replica on this node has taken.
+  caller_.mailbox()->push(StepPause{deadline, [end](bool) { end(api::not_leading("The home has not responded")); }});
+  step(TransactionPhase::kInquire, names, {names->home()}, deadline, end);
 }
 
 // Asks each partition that has some of them; those that split or are led elsewhere by then again, until the time is up.
@@ -406,9 +431,10 @@ void Transactions::run_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vect
     std::vector<std::string> keys;
     for (const LockName& lock : group.locks) keys.push_back(lock.key);
     auto answered = [this, round, slot = slots++, deadline = fan_out->deadline, table = group.table->table,
+                     inquires = fan_out->phase == TransactionPhase::kInquire,
                      locks = std::move(group.locks)](api::Result<api::Answer> answer) mutable {
-      const bool again = !answer.ok() && api::is_retriable(answer.error()) && caller_.reroutes(table->name, table->id) &&
-                         Clock::now() < deadline;
+      const bool again = !answer.ok() && api::is_retriable(answer.error()) && Clock::now() < deadline &&
+                         (inquires || caller_.reroutes(table->name, table->id));
       round->set(slot, again ? FanOut::Part{std::nullopt, std::move(locks)} : FanOut::Part{std::move(answer), {}});
     };
     caller_.dispatch(routes,

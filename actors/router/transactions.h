@@ -20,8 +20,12 @@
 namespace stator::actors {
 
 // What changes while TransactGetItems reads it is read again for so long.
-inline constexpr std::chrono::milliseconds kTransactionReadMax{500};
-// Attempts at one request: after a split, or where one was so slow that others ended it.
+inline constexpr std::chrono::milliseconds kTransactionReadMax{1000};
+// An attempt at a write that begins within this time is followed by another if it meets a conflict.
+inline constexpr std::chrono::milliseconds kTransactionRetryMax{500};
+// A consistent read of a locked item waits so long for the transaction's home.
+inline constexpr std::chrono::milliseconds kInquiryTimeout{1000};
+// Attempts at one request: after a split or a conflict, or where one was so slow that others ended it.
 inline constexpr uint32_t kTransactionAttemptsMax = 8;
 
 class PartitionCaller;
@@ -38,6 +42,8 @@ class Transactions {
   // A deleted table is reached while it is kept. ResourceNotFoundException: the table is gone.
   void step(api::TransactionPhase phase, std::shared_ptr<const api::TransactionNames> names, std::vector<cluster::LockName> locks,
             std::chrono::steady_clock::time_point deadline, net::Done done);
+  // Sends kInquire to the home. If that does not respond in time, or runs an older release, the response says "not decided".
+  void inquire(const std::shared_ptr<const api::TransactionNames>& names, net::Done done);
 
  private:
   struct Located;

@@ -102,7 +102,7 @@ std::shared_ptr<TransactionStepRequest> new_step(TransactionPhase phase, std::sh
 Failure unreadable_step() { return serialization_error("A step of a transaction could not be read"); }
 
 Result<void> complete_received_step(TransactionStepRequest& step, const std::optional<json::Value>& client, bool statements) {
-  if (step.phase < TransactionPhase::kLock || step.phase > TransactionPhase::kDrained) return unreadable_step();
+  if (step.phase < TransactionPhase::kLock || step.phase > kLastTransactionPhase) return unreadable_step();
   for (const LockName& lock : step.locks) {
     if (lock.key.size() <= model::kHashSize) return unreadable_step();
   }

@@ -11,6 +11,7 @@
 //   kRead       items as of one moment, and their versions
 //   kReadAgain  versions alone
 //   kDrained    is everything committed that this partition of a deleted table decided? (actors/router/table_drain.h)
+//   kInquire    nothing is written: is it decided? Asked by a consistent read that meets a lock
 //
 // What each does is in cluster/transactions/transaction_steps.h. Not an operation of the API: clients cannot call it. It goes the
 // way of a batch, between nodes too, but a partition takes it as one command. Pure.
@@ -38,7 +39,9 @@ enum class TransactionPhase : uint8_t {  // on the wire: never reuse a number
   kRead = 9,
   kReadAgain = 10,
   kDrained = 11,
+  kInquire = 12,
 };
+inline constexpr TransactionPhase kLastTransactionPhase = TransactionPhase::kInquire;
 
 using TransactionId = std::array<uint8_t, 16>;
 
@@ -57,7 +60,7 @@ struct TransactionNames {
   TransactionId transaction{};  // the same for all requests with the client's token; without one, the call
   TransactionId call{};         // the same for all attempts that a client's SDK makes at one call
   TransactionId attempt{};      // one coordinator's
-  model::Stamp begun;           // by the coordinator's clock
+  model::Stamp begun;           // by the coordinator's clock, when the request arrived: its age at a lock
   std::string home_table;       // where it is decided: the partition of the first item
   std::string home_key;
   model::TableId home_id = {};  // as LockName::table_id
@@ -82,10 +85,12 @@ struct TransactionStepRequest : Request {
     return phase == TransactionPhase::kLock || phase == TransactionPhase::kJudge || phase == TransactionPhase::kDecide || reads();
   }
   bool reads() const { return phase == TransactionPhase::kRead || phase == TransactionPhase::kReadAgain; }
+  // Whether it never writes, so that a voucher may confirm it as it confirms a consistent read.
+  bool only_reads() const { return reads() || phase == TransactionPhase::kJudge || phase == TransactionPhase::kInquire; }
   // Whether the transaction's record is looked at.
   bool is_at_home() const {
     return phase == TransactionPhase::kJudge || phase == TransactionPhase::kDecide || phase == TransactionPhase::kGiveUp ||
-           phase == TransactionPhase::kFinish || phase == TransactionPhase::kForget;
+           phase == TransactionPhase::kFinish || phase == TransactionPhase::kForget || phase == TransactionPhase::kInquire;
   }
   // What is decided must end, however full a disk or a queue is.
   bool must_end() const { return !has_clients_parts(); }

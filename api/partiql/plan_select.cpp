@@ -26,11 +26,6 @@ using expressions::KeyOperator;
 
 constexpr size_t kReadsAPage = 10;
 
-// One of the reads by key.
-struct KeyedQuery : api::QueryRequest {
-  bool one_item = false;  // by its whole key: nothing can follow it, and it takes one of Limit whatever it finds
-};
-
 struct Planner {
   const StatementPtr& request;
   const model::Table& table;
@@ -52,7 +47,7 @@ struct Planner {
   bool names_one_item(const KeyedRead& read) const;
   void read_members(api::PageRequest& page);
   api::RequestPtr get(const KeyedRead& read) const;
-  std::shared_ptr<KeyedQuery> query(const KeyedRead& read);
+  std::shared_ptr<api::QueryRequest> query(const KeyedRead& read);
 };
 
 // Of SELECT's list: two of one name in the answer, and paths of which one holds the other.
@@ -209,8 +204,8 @@ api::RequestPtr Planner::get(const KeyedRead& read) const {
   return get;
 }
 
-std::shared_ptr<KeyedQuery> Planner::query(const KeyedRead& read) {
-  auto query = planned_request<KeyedQuery>(request, api::kQuery, table);
+std::shared_ptr<api::QueryRequest> Planner::query(const KeyedRead& read) {
+  auto query = planned_request<api::QueryRequest>(request, api::kQuery, table);
   read_members(*query);
   query->forward = forward();
   query->one_item = names_one_item(read);
@@ -281,8 +276,7 @@ api::Result<api::StatementRun> plan_select(const StatementPtr& request, const mo
 
 bool add_page(const StatementRequest& request, api::StatementRun& run, api::PageAnswer next) {
   const api::Request& step = *run.steps[run.step];
-  const bool keyed = static_cast<const api::PageRequest&>(step).condition_on_keys() != nullptr;
-  const bool one_item = keyed && static_cast<const KeyedQuery&>(step).one_item;
+  const bool one_item = static_cast<const api::PageRequest&>(step).one_item;  // it takes one of Limit whatever it finds
   std::optional<model::Item> last;
   if (!one_item) {
     const auto& reader = static_cast<const api::PageReader&>(*step.operation);

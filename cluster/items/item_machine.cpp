@@ -31,7 +31,7 @@ bool ItemMachine::waits(Command& command, uint64_t now_micros) {
   resident_.set_clock(now_micros);  // for the evaluation that follows
   if (locks().empty() || !command.patient) [[likely]] return false;
   const std::optional<AwaitedLock> lock = awaited_lock(command.action, locks());
-  if (!lock) return false;
+  if (!lock) return lock_waits_.yields(command, now_micros);
   if (command.waits_since_micros == 0) command.waits_since_micros = now_micros;
   const uint64_t until = command.waits_since_micros + lock->timeout_micros;
   if (until <= now_micros) {

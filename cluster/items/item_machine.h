@@ -71,7 +71,10 @@ class ItemMachine final : public StateMachine {
                                                                   ApplyResult& result) override;
   model::Result<std::vector<AppliedRequest>, LogEntryError> recall(const LogHeader& header,
                                                                    std::string_view body) const override;
-  void applied(raft::Index index) override { working_.applied(index); }
+  void applied(raft::Index index) override {
+    working_.applied(index);
+    resident_.stored(index);
+  }
   std::vector<RowWrite> rows_of_new_half() const override { return resident_.rows_of_new_half(); }
 
   std::vector<model::RowKind> kinds_in_memory() const override { return ResidentRows::kinds(); }

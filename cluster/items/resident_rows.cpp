@@ -94,7 +94,7 @@ void ResidentRows::apply_schema(const LogHeader& header, model::Table table, App
 
 void ResidentRows::apply_split(const LogHeader& header, const Split& split, ApplyResult& result) {
   shards_.split(split.right, header, result.rows);
-  locks_.cut(split.at);  // the new half reads its own when it opens
+  locks_.cut(split.at, header.index);  // the new half reads its own when it opens
 }
 
 void ResidentRows::apply_roll(const LogHeader& header, const ShardRoll& roll, ApplyResult& result) {

@@ -48,6 +48,8 @@ class ResidentRows {
   void propose(const RowWrite& row, raft::Index index);
   void set_clock(uint64_t now_micros) { replicated_.set_clock(now_micros); }
   void step_down();
+  // The store has all entries up to `index`.
+  void stored(raft::Index index) { locks_.stored(index); }
 
   // Null before the first schema entry.
   const model::Table* table() const { return table_ ? &*table_ : nullptr; }

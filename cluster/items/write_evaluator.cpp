@@ -250,8 +250,10 @@ raft::Index WriteEvaluator::newest_read(const Command& command) const {
   // A window that logs nothing has only read the receipt.
   if (std::holds_alternative<action::BulkWindow>(command.action)) return resident_.receipt().newest_proposal();
   const ReadSet read = read_set_of(command.action);
-  const raft::Index newest = working_.newest_proposal(read);
-  return read.one_item ? newest : std::max(newest, resident_.locks().newest_proposal());
+  raft::Index newest = working_.newest_proposal(read);
+  if (read.one_item) return newest;
+  for (const std::string& key : read.items()) newest = std::max(newest, resident_.locks().newest_proposal(key));
+  return newest;
 }
 
 }  // namespace stator::cluster

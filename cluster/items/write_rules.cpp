@@ -1,6 +1,9 @@
 // The rules of each kind of command, and the one place that enforces them.
 #include "cluster/items/write_rules.h"
 
+#include <algorithm>
+#include <tuple>
+
 #include "api/internal/bulk_window.h"
 #include "api/internal/journal_operations.h"
 #include "api/internal/transaction_step.h"
@@ -132,15 +135,27 @@ std::optional<AwaitedLock> first_lock_on(std::span<const std::string> keys, cons
   return std::nullopt;
 }
 
-// A transaction that holds other items gives up sooner, which ends deadlocks.
+// Whether the decision holds the first item of the lock's transaction, which cannot be decided without it.
+bool holds_home_of(const api::TransactionStepRequest& step, const Lock& lock) {
+  return std::ranges::any_of(step.locks,
+                             [&](const LockName& held) { return held.key == lock.home_key && held.table == lock.home_table; });
+}
+
+// Every cycle of waiting transactions has one that waits for an older one. That one gives up first, so the oldest gets through.
+uint64_t timeout_at_lock(const api::TransactionStepRequest& step, const Lock& lock) {
+  if (step.phase == api::TransactionPhase::kDecide && step.locks.empty()) return kLockWaitMicros;
+  const bool is_younger = std::tie(step.names->begun, step.names->attempt) > std::tie(lock.begun, lock.attempt);
+  if (step.reads() || !is_younger || lock.transaction == step.names->transaction) return kLockWaitLongMicros;
+  return holds_home_of(step, lock) ? 0 : kLockWaitShortMicros;
+}
+
 std::optional<AwaitedLock> lock_awaited_by_step(const action::TransactionStep& action, const Locks& locks) {
   const api::TransactionStepRequest& step = *action.request;
+  if (step.phase == api::TransactionPhase::kJudge) return std::nullopt;
   for (const std::string& key : std::span(*action.keys).first(step.parts.size())) {
     const Lock* lock = locks.find(key);
     if (!lock || lock->attempt == step.names->attempt) continue;
-    const bool holds_others = step.phase != api::TransactionPhase::kDecide || !step.locks.empty();
-    if (!holds_others) return AwaitedLock{key, kLockWaitMicros};
-    return AwaitedLock{key, lock->begun < step.names->begun ? kLockWaitOlderMicros : kLockWaitYoungerMicros};
+    return AwaitedLock{key, timeout_at_lock(step, *lock)};
   }
   return std::nullopt;
 }

@@ -92,8 +92,8 @@ Action item_action(api::RequestPtr request, std::string key) {
   return {};
 }
 
-Action step_action(api::RequestPtr step, std::vector<std::string> rows) {
-  return action::TransactionStep{on_several_rows<api::TransactionStepRequest>(std::move(step), std::move(rows))};
+Action step_action(api::RequestPtr step, std::vector<std::string> rows, raft::ReadVoucher voucher) {
+  return action::TransactionStep{on_several_rows<api::TransactionStepRequest>(std::move(step), std::move(rows)), voucher};
 }
 
 Action load_action(api::RequestPtr load, const model::KeyRange& held) {

@@ -12,6 +12,7 @@
 #include "cluster/log/metadata_command.h"
 #include "cluster/log/split.h"
 #include "model/row_kind.h"
+#include "raft/entry.h"
 
 namespace stator::api {
 struct BulkWindowRequest;
@@ -46,7 +47,9 @@ struct ReplicatedWrite : OnOneItem<api::Request> {};
 // A step of a strongly consistent table's journal. One that is about no item has any key of the partition.
 struct JournalStep : OnOneItem<api::JournalRequest> {};
 // The keys are those of its items, followed by that of the transaction's record if the step needs it.
-struct TransactionStep : OnSeveralRows<api::TransactionStepRequest> {};
+struct TransactionStep : OnSeveralRows<api::TransactionStepRequest> {
+  raft::ReadVoucher voucher = {};  // may spare a step that only reads its round of confirmation
+};
 // The keys are those of the first rows of the request.
 struct Load : OnSeveralRows<api::LoadRowsRequest> {};
 // The keys are those of its lines, each once.
@@ -75,7 +78,7 @@ using Action = std::variant<action::ClientWrite, action::IndexWrite, action::Exp
 // The kind follows from the operation's PartitionTask. REQUIRES: the request writes one item, or is a step of a journal.
 Action item_action(api::RequestPtr request, std::string key);
 // `rows` is what rows_of_step() returns.
-Action step_action(api::RequestPtr step, std::vector<std::string> rows);
+Action step_action(api::RequestPtr step, std::vector<std::string> rows, raft::ReadVoucher voucher = {});
 // Takes the first rows of a load, as far as they are in `held`. It always has the first row, so that the replica can refuse it.
 Action load_action(api::RequestPtr load, const model::KeyRange& held);
 Action bulk_action(api::RequestPtr window);

@@ -279,9 +279,9 @@ void Replica::evaluate(Command command, uint64_t now_micros) {
         desired_table_->schema_version > machine_->schema_version())
       return lead_->outdated.push_back(std::move(command));
     if (refused && log_refusal(command, *refused)) return;
-    if (effects) return barrier(command.token, std::move(effects->answer), newest_read);
-    if (refused) return barrier(command.token, api::Failure(std::move(*refused)), newest_read);
-    return barrier(command.token, std::get<api::Answer>(std::move(evaluation)), newest_read);
+    if (effects) return barrier(command, std::move(effects->answer), newest_read);
+    if (refused) return barrier(command, api::Failure(std::move(*refused)), newest_read);
+    return barrier(command, std::get<api::Answer>(std::move(evaluation)), newest_read);
   }
   machine_->take(command, *effects, node_.last_index() + 1, *lead_->body_stamp);
   machine_->evaluated(command);
@@ -307,12 +307,15 @@ void Replica::taken(const Command& command, api::Result<api::Answer> result) {
 }
 
 // An answer that proposes nothing is a strong read, of the newest proposal that it saw.
-void Replica::barrier(Token token, api::Result<api::Answer> result, raft::Index newest_read) {
+void Replica::barrier(const Command& command, api::Result<api::Answer> result, raft::Index newest_read) {
+  const Token token = command.token;
   bool still_to_be_proposed = newest_read > node_.last_index();
   if (still_to_be_proposed || serves_alone())
     return answer_when_applied(newest_read, token, std::move(result));
   uint64_t context = next_context_++;
-  if (!node_.read_index(context).ok()) return answer(token, api::Failure(busy()));
+  const auto* step = std::get_if<action::TransactionStep>(&command.action);
+  const raft::ReadVoucher voucher = step != nullptr ? step->voucher : raft::ReadVoucher{};
+  if (!node_.read_index(context, voucher).ok()) return answer(token, api::Failure(busy()));
   confirming_.emplace(context, Confirming{token, std::move(result), newest_read, lead_->term});
 }
 

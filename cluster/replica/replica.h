@@ -168,7 +168,7 @@ class Replica {
   bool answered_as_retry(const Command& command);  // replica_requests.cpp
   void unpark(size_t commands);
   void resume(std::vector<Command> commands, uint64_t now_micros);
-  void barrier(Token token, api::Result<api::Answer> result, raft::Index newest_read);
+  void barrier(const Command& command, api::Result<api::Answer> result, raft::Index newest_read);
   bool log_refusal(const Command& command, const api::Error& error);
   void taken(const Command& command, api::Result<api::Answer> result);
   void answer_when_applied(raft::Index index, Token token, api::Result<api::Answer> result);

@@ -19,7 +19,11 @@ void Locks::propose(const model::RowWrite& row, raft::Index index) {
     lock = std::make_shared<const Lock>(std::move(*decoded));
   }
   proposed_.insert_or_assign(row.key, Proposed{index, std::move(lock)});
-  newest_ = index;
+}
+
+raft::Index Locks::newest_proposal(std::string_view key) const {
+  const auto proposed = proposed_.find(key);
+  return proposed == proposed_.end() ? 0 : proposed->second.index;
 }
 
 bool Locks::apply(const model::RowWrite& row, raft::Index index) {
@@ -39,13 +43,25 @@ bool Locks::apply(const model::RowWrite& row, raft::Index index) {
     bytes_ -= known->second->bytes();
     applied_.erase(known);
   }
-  if (!lock) return true;
+  if (!lock) {
+    removed_at_ = index;
+    return true;
+  }
+  filter_ |= filter_bit(row.key);
   bytes_ += lock->bytes();
   applied_.emplace(row.key, std::move(lock));
   return true;
 }
 
-void Locks::cut(std::string_view at) {
+void Locks::stored(raft::Index index) {
+  if (removed_at_ == 0 || index < removed_at_) return;
+  removed_at_ = 0;
+  filter_ = 0;
+  for (auto lock = applied_.begin(); lock != applied_.end() && filter_ != UINT64_MAX; ++lock) filter_ |= filter_bit(lock->first);
+}
+
+void Locks::cut(std::string_view at, raft::Index index) {
+  removed_at_ = index;
   proposed_.erase(proposed_.lower_bound(at), proposed_.end());
   for (auto lock = applied_.lower_bound(at); lock != applied_.end(); lock = applied_.erase(lock)) bytes_ -= lock->second->bytes();
 }

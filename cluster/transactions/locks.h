@@ -29,17 +29,22 @@ class Locks {
   size_t size() const { return applied_.size() + proposed_.size(); }  // at least as many as there are
   size_t bytes() const { return bytes_; }
   bool full(size_t more) const { return size() + more > kLocksMax || bytes_ > kLockBytesMax; }
-  // The newest proposal that made or ended one; 0: none that is not applied.
-  raft::Index newest_proposal() const { return proposed_.empty() ? 0 : newest_; }
+  // The newest proposal that made or ended the item's lock; 0: none that is not applied.
+  raft::Index newest_proposal(std::string_view key) const;
+  // Has the filter_bit() of every item whose lock is applied, or may still be in the store. Reads of other items skip its row.
+  uint64_t filter() const { return filter_; }
+  static uint64_t filter_bit(std::string_view key) { return uint64_t{1} << (std::hash<std::string_view>{}(key) % 64); }
 
   // The leader's: the entry at `index` will write this row of kind kLock, which it made itself.
   void propose(const model::RowWrite& row, raft::Index index);
   // Every replica's: the entry at `index` did. False where the row is damaged.
   bool apply(const model::RowWrite& row, raft::Index index);
+  // The store has all entries up to `index`.
+  void stored(raft::Index index);
   // The leadership is lost.
   void step_down() { proposed_.clear(); }
-  // A split took away the items from `at` on.
-  void cut(std::string_view at);
+  // The split at `index` took away the items from `at` on.
+  void cut(std::string_view at, raft::Index index);
   void clear();
 
   // Calls visit(key, lock) for each that is applied.
@@ -56,8 +61,9 @@ class Locks {
   };
   std::map<std::string, LockPtr, std::less<>> applied_;
   std::map<std::string, Proposed, std::less<>> proposed_;
-  raft::Index newest_ = 0;
-  size_t bytes_ = 0;  // of applied_
+  uint64_t filter_ = 0;
+  raft::Index removed_at_ = 0;  // the newest entry that removed locks, until the filter has been rebuilt without them
+  size_t bytes_ = 0;            // of applied_
 };
 
 }  // namespace stator::cluster

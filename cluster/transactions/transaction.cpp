@@ -53,6 +53,7 @@ std::shared_ptr<api::TransactionStepRequest> step_of_actions(const TransactionSe
   step->phase = send.phase;
   step->names = std::move(names);
   step->locks = send.locks;
+  step->repeated = send.repeated;
   step->indexes = members;
   for (const uint32_t i : members) step->parts.push_back(parts[i]);
   step->table_name = step->table_given = step->parts.front()->table_name;
@@ -89,8 +90,13 @@ bool is_committed(const StepNote& home, const TransactionId& attempt, const Lock
 // --------------------------------------------------------------------------------------------------------------
 
 TransactionAttempt::TransactionAttempt(std::shared_ptr<const api::TransactionNames> names, std::vector<LockName> items,
-                                       std::vector<std::vector<uint32_t>> groups, bool repeated)
-    : names_(std::move(names)), items_(std::move(items)), groups_(std::move(groups)), repeated_(repeated), parts_(items_.size()) {
+                                       std::vector<std::vector<uint32_t>> groups, bool repeated, bool retries)
+    : names_(std::move(names)),
+      items_(std::move(items)),
+      groups_(std::move(groups)),
+      repeated_(repeated),
+      retries_(retries && groups_.size() > 1),
+      parts_(items_.size()) {
   STATOR_ASSERT(!groups_.empty() && !groups_[0].empty() && groups_[0][0] == 0, "the first action's partition decides");
 }
 
@@ -165,16 +171,24 @@ TransactionAttempt::Sends TransactionAttempt::prepared() {
     return by_record(std::move(home_));
   if (moved_) return cancel(TransactionEnd::kAgain);
   if (error_) return cancel(TransactionEnd::kFailed);
-  if (!refused_) return decide();
+  return refused_ ? refused(false) : decide();
+}
+
+TransactionAttempt::Sends TransactionAttempt::refused(bool has_given_up_call) {
+  const auto may_succeed_later = [](const auto& part) {
+    const auto* error = std::get_if<api::Error>(&part);
+    return !error || error->code == ErrorCode::kTransactionConflict;
+  };
+  if (retries_ && std::ranges::all_of(parts_, may_succeed_later)) return cancel(TransactionEnd::kAgain);
   // An earlier attempt of the call must not be decided after its client was told that the transaction was cancelled.
   then_ = TransactionEnd::kRefused;
-  return repeated_ && !in_progress() ? give_up() : cancel(then_);
+  return repeated_ && !has_given_up_call && !in_progress() ? give_up() : cancel(then_);
 }
 
 TransactionAttempt::Sends TransactionAttempt::decide() {
   state_ = State::kDeciding;
   Sends sends;
-  sends.push_back({TransactionPhase::kDecide, 0, locks_, names_->attempt});
+  sends.push_back({TransactionPhase::kDecide, 0, locks_, names_->attempt, {}, repeated_ && !retries_});
   return sends;
 }
 
@@ -197,7 +211,7 @@ TransactionAttempt::Sends TransactionAttempt::decided(api::Result<api::BatchAnsw
     return by_record(note);
   }
   take_parts(0, std::move(*answer));
-  if (note.state == StepState::kRefused) return cancel(TransactionEnd::kRefused);
+  if (note.state == StepState::kRefused) return refused(!retries_);
   return commit(names_->attempt, locks_, note.decided, TransactionEnd::kDone);
 }
 
@@ -316,11 +330,12 @@ api::Result<api::BatchAnswer> TransactionAttempt::take_answer() {
 // --- reads
 // ---------------------------------------------------------------------------------------------------------------
 
-TransactionReading::TransactionReading(std::vector<std::vector<uint32_t>> groups)
-    : groups_(std::move(groups)), marks_(groups_.size()) {
+TransactionReading::TransactionReading(std::vector<std::vector<uint32_t>> groups, Marks earlier)
+    : groups_(std::move(groups)), marks_(std::move(earlier)) {
   size_t count = 0;
   for (const auto& group : groups_) count += group.size();
   parts_.resize(count);
+  marks_.resize(count);
 }
 
 std::vector<TransactionSend> TransactionReading::begin() { return ask(TransactionPhase::kRead); }
@@ -328,6 +343,7 @@ std::vector<TransactionSend> TransactionReading::begin() { return ask(Transactio
 std::vector<TransactionSend> TransactionReading::ask(TransactionPhase phase) {
   std::vector<TransactionSend> sends;
   for (uint32_t group = 0; group < groups_.size(); ++group) sends.push_back({phase, group, {}, {}});
+  changed_ = false;
   waiting_ = sends.size();
   return sends;
 }
@@ -338,7 +354,7 @@ std::vector<TransactionSend> TransactionReading::on_reply(const TransactionSend&
   auto reply = read_step_answer(std::move(result));
   const bool again = sent.phase == TransactionPhase::kReadAgain;
   if (!reply.ok()) {
-    changed_ |= reply.error().code == ErrorCode::kNotLeading;
+    moved_ |= reply.error().code == ErrorCode::kNotLeading;
     if (reply.error().code != ErrorCode::kNotLeading) error_ = reply.error();
   } else {
     refused_ |= reply->note.state == StepState::kRefused;
@@ -347,10 +363,9 @@ std::vector<TransactionSend> TransactionReading::on_reply(const TransactionSend&
       auto& part = reply->answer.parts[i];
       if (!again || std::holds_alternative<api::Error>(part)) parts_[members[i]] = std::move(part);
     }
-    if (!again) {
-      marks_[sent.group] = std::move(reply->note.marks);
-    } else if (marks_[sent.group] != reply->note.marks) {
-      changed_ = true;
+    for (size_t i = 0; i < members.size(); ++i) {
+      const auto mark = i < reply->note.marks.size() ? std::optional(reply->note.marks[i]) : std::nullopt;
+      changed_ |= std::exchange(marks_[members[i]], mark) != mark || !mark;
     }
   }
   if (--waiting_ != 0) return {};
@@ -358,9 +373,9 @@ std::vector<TransactionSend> TransactionReading::on_reply(const TransactionSend&
     end_ = TransactionEnd::kFailed;
   } else if (refused_) {
     end_ = TransactionEnd::kRefused;
-  } else if (changed_) {
+  } else if (moved_ || (again && changed_)) {
     end_ = TransactionEnd::kAgain;
-  } else if (again || groups_.size() == 1) {
+  } else if (!changed_ || groups_.size() == 1) {
     end_ = TransactionEnd::kDone;
   } else {
     return ask(TransactionPhase::kReadAgain);

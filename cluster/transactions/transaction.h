@@ -31,6 +31,7 @@ struct TransactionSend {
                                 // whoever sends it asks each that has some, until it is done or the time is up
   TransactionId attempt{};      // whose locks and record
   model::Stamp decided = {};    // kCommit: the stamp of the decision
+  bool repeated = false;        // kDecide: a refusal gives up the whole call
 };
 
 // The step that carries out a send about the client's actions: those of `members`, of all `parts`.
@@ -62,9 +63,10 @@ enum class TransactionEnd : uint8_t {
 class TransactionAttempt {
  public:
   // `items`: of each action its table and key. `groups`: the actions of each partition, the first one's first. `repeated`: an
-  // earlier attempt of the same call may still be under way.
+  // earlier attempt of the same call may still be under way. `retries`: if it spans partitions and meets nothing but conflicts,
+  // it ends with kAgain instead of kRefused.
   TransactionAttempt(std::shared_ptr<const api::TransactionNames> names, std::vector<LockName> items,
-                     std::vector<std::vector<uint32_t>> groups, bool repeated);
+                     std::vector<std::vector<uint32_t>> groups, bool repeated, bool retries = false);
 
   std::vector<TransactionSend> begin();
   // After the end too: the answers to what was sent last say nothing more.
@@ -80,6 +82,7 @@ class TransactionAttempt {
 
   void take_parts(uint32_t group, api::BatchAnswer answer);
   Sends prepared();
+  Sends refused(bool has_given_up_call);
   Sends decide();
   Sends decided(api::Result<api::BatchAnswer> answer, const StepNote& note);
   Sends by_record(StepNote note);
@@ -96,6 +99,7 @@ class TransactionAttempt {
   const std::vector<LockName> items_;
   const std::vector<std::vector<uint32_t>> groups_;
   const bool repeated_;
+  const bool retries_;
 
   State state_ = State::kPreparing;
   size_t waiting_ = 0;  // answers, while preparing
@@ -115,22 +119,27 @@ class TransactionAttempt {
 // One TransactGetItems: all items as of one moment.
 class TransactionReading {
  public:
-  explicit TransactionReading(std::vector<std::vector<uint32_t>> groups);
+  using Marks = std::vector<std::optional<ReadMark>>;  // by action
+
+  // `earlier`: marks() of the request's previous attempt, whose last round then counts as the first of two.
+  explicit TransactionReading(std::vector<std::vector<uint32_t>> groups, Marks earlier = {});
 
   std::vector<TransactionSend> begin();
   std::vector<TransactionSend> on_reply(const TransactionSend& sent, api::Result<api::Answer> answer);
 
   const std::optional<TransactionEnd>& end() const { return end_; }  // kAgain: something changed while it was read
+  const Marks& marks() const { return marks_; }
   api::Result<api::BatchAnswer> take_answer();
 
  private:
   std::vector<TransactionSend> ask(api::TransactionPhase phase);
 
   const std::vector<std::vector<uint32_t>> groups_;
-  std::vector<std::vector<ReadMark>> marks_;  // by group, as read first
+  Marks marks_;  // as read last
   size_t waiting_ = 0;
   bool refused_ = false;
-  bool changed_ = false;
+  bool changed_ = false;  // in this round
+  bool moved_ = false;
   std::optional<api::Error> error_;
   TransactionParts parts_;
   std::optional<TransactionEnd> end_;

@@ -255,11 +255,22 @@ void give_up(const TransactionStepRequest& step, TransactionRecord& record) {
   }
 }
 
+// The verdict of kJudge is final, and kDecide evaluates everything again. So a locked item is no objection yet.
+void pass_locked_items(const StepContext& context, api::EvaluatedParts& parts) {
+  parts.refused = false;
+  for (size_t i = 0; i < parts.answer.parts.size(); ++i) {
+    if (context.locks.find(context.keys[i]) != nullptr) parts.answer.parts[i] = api::ItemAnswer{};
+    parts.refused |= std::holds_alternative<api::Error>(parts.answer.parts[i]);
+  }
+}
+
 api::Evaluation judge_or_decide(const StepContext& context, const TransactionStepRequest& step, TransactionRecord record) {
   if (auto note = settled(step, record)) return settled_answer(context, step, std::move(*note));
   const bool decides = step.phase == TransactionPhase::kDecide;
   if (decides && is_too_old(context, step)) return too_old();
   api::EvaluatedParts parts = evaluate_parts_of(context, step);
+  // Each refused decision takes a place in the record. A client that keeps retrying with one token must not use them all up.
+  if (!decides && parts.refused && record.given_up.size() < kGivenUpMax / 2) pass_locked_items(context, parts);
   if (parts.refused) {
     api::BatchAnswer answer = answer_of({.state = StepState::kRefused}, std::move(parts.answer));
     // Remembered where another copy may come, and find that it could be done, after the locks are gone.
@@ -371,6 +382,8 @@ api::Evaluation evaluate_step(const StepContext& context, const TransactionStepR
       return cancel(context, step);
     case TransactionPhase::kGiveUp:
       return give_up(context, step, std::move(record));
+    case TransactionPhase::kInquire:
+      return api::Answer(answer_of(record.decided ? decision_of(record) : StepNote{}, silent_parts(step)));
     case TransactionPhase::kFinish:
       return finish(context, step, std::move(record));
     case TransactionPhase::kForget:

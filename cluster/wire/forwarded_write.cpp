@@ -95,7 +95,7 @@ void write_step_lock(const api::LockName& lock, WireStep::Lock::Builder out) {
   out.setTableId(lock.table_id.value);
 }
 
-void write_forwarded_step(const api::TransactionStepRequest& step, WireStep::Builder out) {
+void write_forwarded_step(const api::TransactionStepRequest& step, const raft::ReadVoucher& voucher, WireStep::Builder out) {
   const api::TransactionNames& names = *step.names;
   out.setPhase(static_cast<uint8_t>(step.phase));
   out.setTransaction(forwarded_id_data(names.transaction));
@@ -106,6 +106,8 @@ void write_forwarded_step(const api::TransactionStepRequest& step, WireStep::Bui
   out.setDecided(names.decided.micros);
   out.setDigest(forwarded_id_data(step.digest));
   out.setRepeated(step.repeated);
+  out.setVoucherReplica(voucher.replica.value);
+  out.setVoucherTerm(voucher.term);
   auto locks = out.initLocks(static_cast<uint>(step.locks.size()));
   for (uint i = 0; i < locks.size(); ++i) write_step_lock(step.locks[i], locks[i]);
   if (!step.has_clients_parts()) return;
@@ -154,7 +156,7 @@ std::optional<std::string> encode_forwarded_step(const Forward& forward, const a
     bytes += estimated_action_bytes(*step.parts[i]);
   }
   auto message = build_forwarded_write(forward, step, step.parts.front()->table_name, bytes,
-                                       [&](auto out) { write_forwarded_step(step, out.initStep()); });
+                                       [&](auto out) { write_forwarded_step(step, forward.voucher, out.initStep()); });
   // PartiQL has limits of its own, so a statement may give a tree that no expression gives, and that the receiver would refuse.
   if (message && step.parts.front()->planned_from && !decode_forwarded_write(*message).ok()) return std::nullopt;
   return message;
@@ -280,7 +282,7 @@ std::shared_ptr<api::Request> read_forwarded_step(WireStep::Reader in, std::stri
   step->operation = &api::kTransactionStep;
   step->phase = static_cast<Phase>(in.getPhase());
   step->names = read_transaction_names(in);
-  if (step->phase < Phase::kLock || step->phase > Phase::kDrained || !step->names) return nullptr;
+  if (step->phase < Phase::kLock || step->phase > api::kLastTransactionPhase || !step->names) return nullptr;
   // The home's key names rows, and is copied into every lock.
   if (step->phase != Phase::kDrained && step->names->home_key.size() <= model::kHashSize) return nullptr;
   for (const auto lock : in.getLocks()) {
@@ -313,6 +315,7 @@ bool read_forwarded_write(schemas::ForwardedWrite::Reader in, ForwardedWrite& ou
     request = read_forwarded_batch(in.getBatch(), table, out.forward.part.emplace<BatchParts>());
   } else if (in.isStep()) {
     request = read_forwarded_step(in.getStep(), table, out.forward.part.emplace<BatchParts>());
+    out.forward.voucher = {model::ReplicaId(in.getStep().getVoucherReplica()), in.getStep().getVoucherTerm()};
   }
   if (!request) return false;
   request->region = view_of(in.getRegion());

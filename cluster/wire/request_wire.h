@@ -30,6 +30,8 @@ namespace stator::cluster {
 
 // A bit of net::LinkIdentity::features: the node plans statements that are forwarded to it. On the wire: never reuse one.
 inline constexpr uint64_t kReadsStatements = 2;
+// Another one: the node responds to TransactionPhase::kInquire.
+inline constexpr uint64_t kReadsInquiries = 8192;
 
 // Frame kinds of the link (net/link/link.h). On the wire: never reuse a number. 32 and above: init_messages.h.
 enum class FrameKind : uint16_t {

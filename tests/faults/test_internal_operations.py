@@ -198,7 +198,9 @@ def test_an_upgrade_with_a_rollback_loses_nothing(site, progress, earlier):
     first = site.nodes.says(1)
     began_in_json = first["active_version"] < SCHEMA_FORMAT
     progress(f"the upgrade starts from build {first['nodes'][0].get('build')}, which writes log format {first['active_version']}")
-    bank = Bank(site.nodes, site.clients[0], lambda n: site.nodes.client(n + 1, attempts=1), progress, clients=3, accounts=12).start()
+    bank = Bank(site.nodes, site.clients[0], lambda n: site.nodes.client(n + 1, attempts=1), progress, clients=3, accounts=12)
+    bank.orders_gets = earlier != "previous-release"
+    bank.start()
 
     def under_load(change):
         site.write()
@@ -224,6 +226,7 @@ def test_an_upgrade_with_a_rollback_loses_nothing(site, progress, earlier):
         under_load(lambda: site.roll(3, 2, earlier=True))
         site.roll(1, earlier=True)
         under_load(lambda: site.roll(1, 2, 3, earlier=False))
+        bank.orders_gets = True
         assert scans_in_json() == {began_in_json}
         assert site.nodes.says(1)["active_version"] == first["active_version"]
         under_load(finalize)

@@ -327,6 +327,8 @@ DRILLS = [
 FEATURES = [
     case("ledger", ["wipe", "join"], 2, partition_count=3),
     case("bank", ["kill", "split", "pause", "isolate", "cut_peers", "fill_disk"], 40),
+    # Distance widens the time between a decision and its commits, in which gets have to ask the home.
+    case("bank-distance", ["kill", "split"], 10, round_trip_ms=20),
     case("stream", ["kill", "split", "kill", "wipe"], 10),
     case("trigger", ["kill", "split", "kill"], 3, partition_count=2),
     case("kinesis", ["kill", "split", "kill"], 3, partition_count=2),

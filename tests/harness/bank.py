@@ -18,7 +18,8 @@ START = 1000  # of each account
 AMOUNT_MAX = 300
 TABLES = 3
 ATTRIBUTES = {"pk", "balance", "l", "checked"}
-READ_ALL, READ_SOME = 0.1, 0.2  # of what clients do; the rest are transfers
+READ_ALL, READ_SOME, GET_SOME = 0.1, 0.15, 0.2  # of what clients do; the rest are transfers
+INQUIRY_S = 1  # a get that takes this long may have done without the home of a transaction, and is not ordered with it
 IN_FLIGHT_S = 5  # the request timeout: a call that a client gave up on may go on for so long
 # By then a request whose outcome was unknown has ended, one way or the other.
 TIMEOUT_S = 60
@@ -28,6 +29,7 @@ class Bank(Workload):
     """`client` creates and checks the tables. `client_of(number)` makes the boto3 client of each of the `clients`."""
 
     pause_s = 0
+    orders_gets = True  # False while a node runs a release whose gets ignore locks
 
     def __init__(self, cluster, client, client_of, say, *, clients, accounts, seed=0):
         names = [tables.create(client, prefix="bank") for _ in range(TABLES)]
@@ -62,7 +64,8 @@ class Bank(Workload):
         seen = [one for client in self._clients for one in client.seen]
         outcomes = {outcome: sum(one.outcome == outcome for one in seen) for outcome in {one.outcome for one in seen}}
         self.say(f"{len(seen)} transactions: {outcomes}, {sum(client.whole for client in self._clients)} of them read all accounts")
-        wrong = anomaly(seen, {account: numbers_of(found) for account, found in held.items()})
+        gets = [one for client in self._clients for one in client.gets]
+        wrong = anomaly(seen + gets, {account: numbers_of(found) for account, found in held.items()})
         assert wrong is None, wrong
         for account, found in held.items():
             balance, expected = balance_of([found]), START + sum(self.amounts[number][account] for number in numbers_of(found))
@@ -76,12 +79,16 @@ class _Client:
     def __init__(self, bank, client, seed):
         self.bank, self.client = bank, client
         self.draw = random.Random(seed)
-        self.seen, self.whole = [], 0
+        self.seen, self.gets, self.whole = [], [], 0
 
     def step(self, _turn):
+        what = self.draw.random()
+        if what >= 1 - GET_SOME:
+            for account in self.draw.choices(self.bank.accounts, k=6):
+                self.get(account)
+            return
         one = Seen(number=next(self.bank.numbers), begun=time.monotonic())
         self.seen.append(one)
-        what = self.draw.random()
         if what < READ_ALL:
             self.read(one, self.bank.accounts)
         elif what < READ_ALL + READ_SOME:
@@ -111,6 +118,17 @@ class _Client:
                 doubtful |= error.response["ResponseMetadata"]["HTTPStatusCode"] >= 500
             except botocore.exceptions.BotoCoreError:  # the node is away
                 doubtful = True
+
+    def get(self, account):
+        table, name = account
+        is_ordered, begun = self.bank.orders_gets, time.monotonic()
+        try:
+            found = self.client.get_item(TableName=table, Key={"pk": {"S": name}}, ConsistentRead=True)
+        except (botocore.exceptions.ClientError, botocore.exceptions.BotoCoreError):
+            return
+        ended = time.monotonic()
+        if is_ordered and ended < begun + INQUIRY_S:
+            self.gets.append(Seen(next(self.bank.numbers), begun, ended, DONE, reads={account: numbers_of(found)}))
 
     def read(self, one, accounts):
         gets = [{"Get": {"TableName": table, "Key": {"pk": {"S": name}}}} for table, name in accounts]

@@ -23,6 +23,7 @@ namespace stator::api {
 struct PageRequest : Request {
   std::optional<std::string> index_name;
   bool consistent = false;
+  bool one_item = false;    // of a statement that names the whole key: nothing can follow it, and it is read like a get
   bool count_only = false;  // Select=COUNT
   bool all_attributes = false;  // Select=ALL_ATTRIBUTES
   std::optional<uint64_t> limit;

@@ -49,6 +49,9 @@ TEST(TransactionReads, AnItemThatWasThereInBetweenIsAChange) {
     }
     for (const TransactionSend& send : again) reading.on_reply(send, ask(send));
     EXPECT_EQ(reading.end(), changes ? TransactionEnd::kAgain : TransactionEnd::kDone);
+    TransactionReading next(groups, reading.marks());
+    for (const TransactionSend& send : next.begin()) EXPECT_TRUE(next.on_reply(send, ask(send)).empty());
+    EXPECT_EQ(next.end(), TransactionEnd::kDone) << "one more round is enough if it agrees with the last";
   }
 }
 
@@ -66,6 +69,10 @@ TEST(Serializability, FindsWhatNoOrderExplains) {
   EXPECT_TRUE(anomaly({one, two}, {{"a", {1, 2}}, {"b", {2, 1}}})) << "two orders";
   EXPECT_TRUE(anomaly({one, two}, {{"a", {1, 2}}, {"b", {1}}})) << "lost in part";
   EXPECT_TRUE(anomaly({one, two}, {{"a", {1, 2, 2}}, {"b", {1, 2}}})) << "twice";
+  const SeenTransaction slow = done(2, 3, 9, {"a", "b"});
+  EXPECT_EQ(anomaly({one, slow, done(3, 4, 7, {}, {{"a", 2}}), done(4, 6, 8, {}, {{"b", 1}})}, lists), std::nullopt);
+  EXPECT_TRUE(anomaly({one, slow, done(3, 4, 5, {}, {{"a", 2}}), done(4, 6, 7, {}, {{"b", 1}})}, lists))
+      << "a get misses what an earlier one saw";
 }
 
 }  // namespace

@@ -259,11 +259,17 @@ class TransactionCoordinator : public testing::Test {
     answer.note = encode_step_note(note);
     return answer;
   }
+  static api::Answer refusal(const api::Failure& why) {
+    api::Answer answer = said({.state = StepState::kRefused});
+    std::get<api::BatchAnswer>(answer).parts.front() = why.error;
+    return answer;
+  }
 
   TransactionAttempt attempt{std::make_shared<const api::TransactionNames>(),
                              {{"Tab", key_of("home"), {}}, {"Other", key_of("a"), {}}},
                              {{0}, {1}},
-                             false};
+                             true,
+                             true};
   std::vector<TransactionSend> sent;
 };
 
@@ -276,6 +282,19 @@ TEST_F(TransactionCoordinator, AnswersOnceAllIsCommitted) {
   EXPECT_EQ(commits.front().phase, TransactionPhase::kCommit);
   attempt.on_reply(commits.front(), said({}));
   EXPECT_EQ(attempt.end(), TransactionEnd::kDone);
+}
+
+TEST_F(TransactionCoordinator, StartsAgainAfterAConflictWithoutGivingUpTheCall) {
+  EXPECT_FALSE(sent.at(0).repeated);
+  const auto cancels = attempt.on_reply(sent.front(), refusal(api::transaction_conflict()));
+  ASSERT_EQ(cancels.at(0).phase, TransactionPhase::kCancel);
+  attempt.on_reply(cancels.front(), said({}));
+  EXPECT_EQ(attempt.end(), TransactionEnd::kAgain);
+}
+
+// An earlier attempt of the call could otherwise be decided after the client was told of the refusal.
+TEST_F(TransactionCoordinator, GivesUpARepeatedCallBeforeItReportsARefusal) {
+  EXPECT_EQ(attempt.on_reply(sent.at(0), refusal(api::validation_error("no"))).at(0).phase, TransactionPhase::kGiveUp);
 }
 
 // It may be decided, or be so yet.

@@ -1,9 +1,9 @@
-// Goal: transactions over three partitions are serializable, with real time, and each is done once or never, while messages are
-// lost, late and doubled, coordinators vanish and leaders crash. What runs is what ships: coordinators
-// (cluster/transactions/transaction.h), and a cluster::Replica with its disk for each partition; only the way between them is the
-// test's. Each write appends its transaction's number to lists, and each read says how long they were: serializability.h finds
-// what no order explains. The partitions' clocks differ, and in the end their logs must show each transaction whole as of any
-// stamp.
+// Goal: transactions over three partitions are serializable with single writes and consistent gets, with real time, and each is
+// done once or never, while messages are lost, late and doubled, coordinators vanish and leaders crash. What runs is what ships:
+// coordinators (cluster/transactions/transaction.h), and a cluster::Replica with its disk for each partition; only the way
+// between them is the test's. Each write appends its transaction's number to lists, and each read says how long they were:
+// serializability.h finds what no order explains. The partitions' clocks differ, and in the end their logs must show each
+// transaction whole as of any stamp.
 //
 //   STATOR_SIM_RUNS=n, STATOR_SEED=s   as in replica_simulation_test.cpp
 #include <gtest/gtest.h>
@@ -12,12 +12,14 @@
 #include <list>
 
 #include "cluster/items/item_machine.h"
+#include "cluster/transactions/locked_read.h"
 #include "cluster/transactions/transaction.h"
 #include "raft/random.h"
 #include "tests/simulation/replica/archived_log.h"
 #include "tests/simulation/replica/serializability.h"
 #include "tests/simulation/seeds.h"
 #include "tests/unit/cluster/carrier.h"
+#include "tests/unit/cluster/transactions/stored_rows.h"
 
 namespace stator::transaction_simulation {
 namespace {
@@ -34,6 +36,7 @@ constexpr uint64_t kSkewMicros = 60'000;  // at most, between two clocks: the ti
 
 struct Probes {
   uint64_t done = 0, canceled = 0, unknown = 0, reads = 0, repeated = 0, recovered = 0, crashes = 0, orphans = 0, conflicts = 0;
+  uint64_t gets = 0, inquiries = 0, gets_ahead = 0, confirmations = 0;
 };
 
 std::string table_name(size_t partition) { return "Tab" + std::to_string(partition); }
@@ -66,6 +69,7 @@ class World {
       if (draw < 5) begin_writing();
       if (draw >= 5 && draw < 8) begin_reading();
       if (draw >= 8 && draw < 11) begin_plain_write();
+      if (draw >= 80) begin_get(random_.between(0, kKeys - 1));
       if (draw == 11) settle_old_locks(impatience_micros_);
       if (draw == 12 && chance(0.1)) crash(random_.between(0, kPartitions - 1));
       pass(random_.between(0, 3'000));
@@ -202,7 +206,6 @@ class World {
       }
       const std::vector<uint32_t>& members = client->groups[one.group];
       auto step = step_of_actions(one, client->names, client->parts, members);
-      step->repeated = client->repeated;
       std::vector<std::string> keys;
       for (const uint32_t i : members) keys.push_back(client->items[i].key);
       ask(client->keys[members.front()] % kPartitions, step, std::move(keys), on_reply);
@@ -255,16 +258,17 @@ class World {
     names->transaction = client->transaction;
     names->call = client->call;
     names->attempt = new_id();
-    names->begun = {now_};
+    names->begun = client->names && !client->repeated ? client->names->begun : model::Stamp{now_};
     names->home_table = client->items.front().table;
     names->home_key = client->items.front().key;
     client->names = std::move(names);
     ++client->tries;
     if (client->reading) {
-      client->reading.emplace(client->groups);
+      TransactionReading::Marks earlier = client->reading->marks();
+      client->reading.emplace(client->groups, std::move(earlier));
       return send(client, client->reading->begin());
     }
-    client->writing.emplace(client->names, client->items, client->groups, client->repeated);
+    client->writing.emplace(client->names, client->items, client->groups, client->repeated, client->tries < 4 && chance(0.5));
     send(client, client->writing->begin());
   }
 
@@ -375,6 +379,62 @@ class World {
         };
   }
 
+  // A consistent get, as actors/partition/partition_server.cpp carries it.
+  struct Get {
+    size_t seen = 0;
+    size_t key = 0;
+    LockedRead locked;
+    std::optional<Rows> deposed;  // the rows of its replica, if that has lost the leadership since, and applies nothing more
+  };
+
+  // Returns the partition's rows once its leader has confirmed a read.
+  const Rows& confirm_read(size_t key) {
+    Carrier& partition = *partitions_[key % kPartitions];
+    const Token token = partition.read();
+    partition.take();
+    if (std::ranges::count(partition.reads, token) == 0) partition.settle();
+    if (std::erase(partition.reads, token) != 1) throw simulation::Violation("a get waits for more than the disk");
+    return partition.rows;
+  }
+
+  void begin_get(size_t key) {
+    const auto get = std::make_shared<Get>(Get{seen_.size(), key, {}, {}});
+    seen_.push_back({.number = ++numbers_, .begun = ++moment_});
+    const StoredRows stored(confirm_read(key));
+    const model::Table& table = *machine(key % kPartitions).table();
+    const std::string row = key_of(key_name(key));
+    if ((machine(key % kPartitions).locks().filter() & Locks::filter_bit(row)) != 0) {
+      EXPECT_TRUE(get->locked.find_lock(table, row, stored.lock_rows()).ok());
+    }
+    if (get->locked.inquiries().empty()) return end_get(*get);
+    ++probes_.inquiries;
+    if (chance(0.3)) get->deposed = partitions_[key % kPartitions]->rows;
+    const auto names = get->locked.inquiries().front().names;
+    ask_items(TransactionPhase::kInquire, names, {names->home()}, false, [this, get](const api::Result<api::Answer>& result) {
+      if (!get->locked.on_response(0, result).ok()) return;
+      if (get->locked.needs_confirmation()) {
+        ++probes_.confirmations;
+        get->deposed.reset();
+        confirm_read(get->key);
+      }
+      end_get(*get);
+    });
+    deliver();  // so that the gets do not slow everything else down
+    deliver();
+  }
+
+  void end_get(const Get& get) {
+    const StoredRows stored(get.deposed ? *get.deposed : partitions_[get.key % kPartitions]->rows);
+    const api::StoredItemPtr item = *LockedRead::View(get.locked, stored, stored.lock_rows()).get(key_of(key_name(get.key)));
+    const size_t length = item ? item->item.find("l")->as_l()->size() : 0;
+    ++probes_.gets;
+    if (length > list_of(get.key).size()) ++probes_.gets_ahead;
+    SeenTransaction& seen = seen_[get.seen];
+    seen.reads[key_name(get.key)] = length;
+    seen.outcome = Outcome::kDone;
+    seen.ended = ++moment_;
+  }
+
   std::vector<uint64_t> list_of(size_t key) const {
     std::vector<uint64_t> numbers;
     const api::StoredItemPtr item = partitions_[key % kPartitions]->stored(key_of(key_name(key)));
@@ -464,7 +524,11 @@ TEST(TransactionSimulation, IsSerializable) {
       "%llu coordinators lost, %llu conflicts of plain writes\n",
       n(probes.done), n(probes.repeated), n(probes.canceled), n(probes.unknown), n(probes.reads), n(probes.recovered),
       n(probes.crashes), n(probes.orphans), n(probes.conflicts));
+  std::printf("%llu gets: %llu met a lock, %llu returned its item, %llu were confirmed twice\n", n(probes.gets),
+              n(probes.inquiries), n(probes.gets_ahead), n(probes.confirmations));
   if (runs < kRunsDefault) return;
+  EXPECT_GT(probes.gets_ahead, 0u);
+  EXPECT_GT(probes.confirmations, 0u);
   EXPECT_GT(probes.done, 0u);
   EXPECT_GT(probes.canceled, 0u);
   EXPECT_GT(probes.reads, 0u);

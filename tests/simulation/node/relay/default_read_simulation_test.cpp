@@ -43,6 +43,20 @@ class DefaultReadRun final : public RelayRun {
     }
   }
 
+  // Each node in turn, so the leader too, and while the group rests.
+  void isolate_each_node() {
+    for (const auto& alone : cluster_.hosts()) {
+      write_and_read(*alone);
+      await_rest();
+      cluster_.deafen(*alone);
+      cluster_.silence(*alone);
+      sleep(5 * kSecond);
+      require(!read(*alone), alone->machine.name + " serves a default read without a majority");
+      Network::get().heal();
+      await_rest();
+    }
+  }
+
  private:
   Host& leader() const {
     uint64_t number = 0;
@@ -78,6 +92,10 @@ class DefaultReadRun final : public RelayRun {
 
 TEST(DefaultReadSimulation, ARestartedNodeSeesItsWrites) {
   for_each_seed(simulation::Seeds::of_environment(6), [](uint64_t seed) { DefaultReadRun(seed).restart_a_follower(); });
+}
+
+TEST(DefaultReadSimulation, ANodeWithoutAMajorityServesNone) {
+  for_each_seed(simulation::Seeds::of_environment(2), [](uint64_t seed) { DefaultReadRun(seed).isolate_each_node(); });
 }
 
 // About half of the seeds meet the gap.

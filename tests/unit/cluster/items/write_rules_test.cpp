@@ -72,7 +72,7 @@ constexpr Row kRows[] = {
   {"transaction: lock", step<Phase::kLock>, Needs::kNothing, "lock",
     "ok    ~conflict ~ok      gone     gone    ok     gone    invalid -     throttled full moved gone"},
   {"transaction: judge", step<Phase::kJudge>, Needs::kNothing, "",
-    "-     ~conflict ~-       gone     gone    -      gone    invalid -     -         full moved gone"},
+    "-     -         -        gone     gone    -      gone    invalid -     -         full moved gone"},
   {"transaction: decide", step<Phase::kDecide>, Needs::kNothing, "global item local record size stream ttl",
     "ok    ~conflict ~ok      gone     gone    ok     gone    invalid -     throttled full moved -"},
   {"transaction: commit", step<Phase::kCommit>, Needs::kOwnLock, "global item local lock size stream ttl",
@@ -81,6 +81,8 @@ constexpr Row kRows[] = {
     "ok    -         -        ok       ok      ok     ok      ok      -     ok        ok   moved -"},
   {"transaction: give up", step<Phase::kGiveUp>, Needs::kNothing, "record",
     "ok    ok        ok       ok       ok      ok     ok      ok      -     ok        ok   moved -"},
+  {"transaction: inquire", step<Phase::kInquire>, Needs::kNothing, "",
+    "-     -         -        -        -       -      -       -       -     -         -    moved -"},
   {"transaction: read", step<Phase::kRead>, Needs::kNothing, "",
     "-     ~conflict ~-       -        gone    -      -       invalid -     -         -    moved gone"},
   // usual locked    unlocked deleting deleted global leaving strong  retry throttled full split late

@@ -165,6 +165,17 @@ WriteToSend read_step_to_send() {
 
 TEST(ForwardedWrite, HasTheBytesThatNodesOfFormat7Read) { expect_golden("forwarded_write", *decision_to_send().encoded()); }
 
+TEST(ForwardedWrite, AStepCarriesAVoucherUnlessAnOlderNodeSentIt) {
+  WriteToSend sent = read_step_to_send();
+  sent.forward.voucher = {model::ReplicaId(2), 3};
+  const raft::ReadVoucher received = decode_aligned_write(*sent.encoded())->forward.voucher;
+  EXPECT_EQ(received.replica, model::ReplicaId(2));
+  EXPECT_EQ(received.term, 3U);
+  const auto older = decode_aligned_write(read_golden("forwarded_write_before_vouchers"));
+  ASSERT_TRUE(older.ok());
+  EXPECT_EQ(encode_forwarded_write(older->forward, *older->request), decision_to_send().encoded());
+}
+
 // A part's position is part of its request id.
 TEST(ForwardedWrite, ABatchCarriesOnlyItsPartitionsPartsAtTheirPositions) {
   const std::string bytes = *batch_to_send().encoded();
@@ -288,7 +299,7 @@ TEST(ForwardedWrite, ActionsThatNoClientCanSendAreRefused) {
   EXPECT_FALSE(is_accepted_after(batch_to_send(), [](Builder out) { out.getBatch()[0].setKind(WireWrite::Action::Kind::GET); }));
   EXPECT_FALSE(is_accepted_after(batch_to_send(), [](Builder out) { out.initBatch(0); }));
   EXPECT_FALSE(is_accepted_after(batch_to_send(), [](Builder out) { out.initRequestId(15); }));
-  for (const int phase : {0, 12, static_cast<int>(TransactionPhase::kLock)}) {
+  for (const int phase : {0, 13, static_cast<int>(TransactionPhase::kLock)}) {
     EXPECT_FALSE(
         is_accepted_after(read_step_to_send(), [&](Builder out) { out.getStep().setPhase(static_cast<uint8_t>(phase)); }));
   }
