@@ -15,7 +15,7 @@ from harness.server import BINARY
 from harness.waiting import wait_until
 
 ROUND_TRIP_MS = 20
-KEY = {"pk": {"S": "counter"}}
+KEY = {"pk": {"S": "counter"}, "sk": {"S": "a"}}
 PADDING = {"S": "x" * 5000}  # two read units
 UNRESOLVED = "stator_transaction_unresolved_reads_total"
 
@@ -27,7 +27,8 @@ def get(client, table):
 
 
 def batch_get(client, table):
-    (item,) = client.batch_get_item(RequestItems={table: {"Keys": [{"pk": {"S": "absent"}}, KEY], "ConsistentRead": True}})["Responses"][table]
+    keys = [KEY | {"sk": {"S": "absent"}}, KEY]
+    (item,) = client.batch_get_item(RequestItems={table: {"Keys": keys, "ConsistentRead": True}})["Responses"][table]
     return item
 
 
@@ -40,22 +41,22 @@ def select(condition):
 
 
 def batch_select(client, table):
-    statement = {"Statement": f"""SELECT * FROM "{table}" WHERE pk = 'counter'""", "ConsistentRead": True}
+    statement = {"Statement": f"""SELECT * FROM "{table}" WHERE pk = 'counter' AND sk = 'a'""", "ConsistentRead": True}
     return client.batch_execute_statement(Statements=[statement])["Responses"][0]["Item"]
 
 
 READS = {
     "GetItem": get,
     "BatchGetItem": batch_get,
-    "SELECT": select("pk = 'counter'"),
-    "SELECT with a filter": select("pk = 'counter' AND n >= 0"),
-    "SELECT of several keys": select("pk IN ['absent', 'counter']"),
+    "SELECT": select("pk = 'counter' AND sk = 'a'"),
+    "SELECT with a filter": select("pk = 'counter' AND sk = 'a' AND n >= 0"),
+    "SELECT of several keys": select("pk IN ['absent', 'counter'] AND sk = 'a'"),
     "BatchExecuteStatement": batch_select,
 }
 
 
 def create_counters(nodes):
-    names = [tables.create(nodes.client()) for _ in range(3)]
+    names = [tables.create(nodes.client(), sort_key=True) for _ in range(3)]
     for table in names:
         nodes.client().put_item(TableName=table, Item={**KEY, "n": {"N": "0"}, "padding": PADDING})
     wait_until(lambda: {nodes.leader_of(table) for table in names} == {1, 2, 3}, "each node leads a table")
@@ -81,7 +82,7 @@ def counting(client, names):
         writer.result()
 
 
-def misses(nodes, names, read, pairs=25):
+def misses(nodes, names, read, pairs=30):
     """How often the second table showed less than the home had just shown. The three nodes take turns."""
     clients = itertools.cycle([nodes.client(number) for number in nodes.numbers])
     counts = [[int(read(client, table)["n"]["N"]) for table in names] for client in itertools.islice(clients, pairs)]
