@@ -20,8 +20,9 @@
 namespace stator::actors {
 
 // What changes while TransactGetItems reads it is read again for so long.
-inline constexpr std::chrono::milliseconds kTransactionReadMax{1000};
-// An attempt at a write that begins within this time is followed by another if it meets a conflict.
+inline constexpr std::chrono::milliseconds kTransactionReadMax{2000};
+// An attempt at a write that begins within this time is followed by another if it meets a conflict. More time would keep hot
+// items locked without a pause, and readers would no longer get through.
 inline constexpr std::chrono::milliseconds kTransactionRetryMax{500};
 // A consistent read of a locked item waits so long for the transaction's home.
 inline constexpr std::chrono::milliseconds kInquiryTimeout{1000};

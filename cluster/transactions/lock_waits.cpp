@@ -48,7 +48,7 @@ bool LockWaits::yields(Command& command, uint64_t now_micros) {
     if (claim == claims_.end() || claim->second.begun >= *begun) continue;
     if (command.waits_since_micros == 0) command.waits_since_micros = now_micros;
     // Only briefly, because the older transaction may be waiting for this one in turn.
-    const uint64_t until = std::min(now_micros + kLockWaitShortMicros, command.waits_since_micros + kLockWaitLongMicros);
+    const uint64_t until = std::min(now_micros + kLockYieldMicros, command.waits_since_micros + kLockWaitLongMicros);
     const std::string queue = claim->second.queue;
     wait(queue, std::move(command), until);
     return true;

@@ -20,7 +20,9 @@ namespace stator::cluster {
 inline constexpr uint64_t kLockWaitMicros = 2'000'000;
 // A transaction that may hold other items waits long for a younger one, and briefly for an older one. That ends deadlocks.
 inline constexpr uint64_t kLockWaitLongMicros = 500'000;
-inline constexpr uint64_t kLockWaitShortMicros = 100'000;
+inline constexpr uint64_t kLockWaitShortMicros = 50'000;
+// See LockWaits::yields().
+inline constexpr uint64_t kLockYieldMicros = 100'000;
 
 class LockWaits {
  public:

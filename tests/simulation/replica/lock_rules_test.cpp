@@ -275,7 +275,7 @@ TEST_F(LockRules, AWaitingTransactionHoldsUpNoOlderOneAndNoOtherForLong) {
   act(Phase::kDecide, transaction(3, "a"), {"a", "b", "c"});
   EXPECT_EQ(note(act(Phase::kLock, first_, {"b"})).state, StepState::kDone);
   const Token younger = act(Phase::kLock, transaction(4), {"c"});
-  pass(kLockWaitShortMicros);
+  pass(kLockYieldMicros);
   EXPECT_EQ(note(younger).state, StepState::kDone);
 }
 
