@@ -141,6 +141,7 @@ StallVerdict StallJudge::judge(Activity activity) {
     if (executor.waiting && executor.stage) ++verdict.stalls.pending[*executor.stage];
   }
 
+  if (write_hangs && stuck.empty() && background.empty()) background.insert("disk-writes");  // such as a compaction's
   for (const std::string& name : stuck) background.erase(name);
   verdict.stalls.stuck = model::joined(stuck, ",");
   verdict.stalls.background = model::joined(background, ",");

@@ -139,7 +139,8 @@ void add_impairments(const ClusterView& view, const Symptoms& symptoms, Problems
   if (view.is_link_slow(view.self()))
     add_about_node(ProblemKind::kLinkSlow, view.self(),
                    " leaves leaderships to others, because its links are slow or lose packets", problems);
-  if (!symptoms.stalls.background.empty())
+  // Where clients are sent away, background work is the lesser concern.
+  if (!symptoms.stalls.background.empty() && symptoms.stalls.stuck.empty() && !verdict.has(kDiskHung))
     add_about_node(ProblemKind::kWorkStalled, view.self(), " makes no progress in " + symptoms.stalls.background, problems);
   const bool stuck = !symptoms.stalls.stuck.empty();
   std::string causes = stuck ? "it is stuck, with no progress in " + symptoms.stalls.stuck : "";

@@ -186,6 +186,14 @@ TEST_F(StallJudgeTest, AJobBehindAWriteThatHangsIsABackgroundStallUntilWorkWaits
   EXPECT_EQ(after(1).stalls.background, "");
 }
 
+TEST_F(StallJudgeTest, AWriteThatHangsOutsideAnyJobIsABackgroundStall) {
+  other() = {.disk = DiskUse::kWrite, .state = ThreadState::kAsleep};
+  const StallVerdict verdict = after(1'000, [&] { finish_job(); });
+  EXPECT_EQ(verdict.stalls.background, "disk-writes");
+  EXPECT_EQ(verdict.stalls.stuck, "");
+  EXPECT_EQ(verdict.exit, StallExit::kNone);
+}
+
 TEST_F(StallJudgeTest, AWaitCountsForTheStageOfItsExecutor) {
   pool().stage = model::Stage::kApplying;
   const Stalls stalls = after(3).stalls;
