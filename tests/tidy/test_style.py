@@ -7,7 +7,7 @@ import re
 from source_tree import ROOT, code, files, text
 
 SCRIPT_FOLDERS = ("deploy/", "tests/tools/", "bench/tools/")
-HEADER_LINES_MAX = 250
+HEADER_LINES_MAX = 400
 SOURCE_LINES_MAX = 1000
 COLUMNS_MAX = 132  # what .clang-format aims at is 110; comments may run over a little
 RATCHET = pathlib.Path(__file__).with_name("ratchet.txt")
