@@ -105,6 +105,7 @@ struct ForwardedWrite {
     actions @10 :List(Action);    # the client's, in the phases that have them
     voucherReplica @11 :UInt64;   # as in Forward, for a step that only reads
     voucherTerm @12 :UInt64;
+    handlesConflicts @13 :Bool;
 
     struct Lock {
       table @0 :Data;

@@ -64,6 +64,7 @@ struct UnparsedStep {
   actions @12 :List(UInt32);       # positions in the client's request
   statements @13 :Bool;            # that request is an ExecuteTransaction
   clientRequest @14 :Data;
+  handlesConflicts @15 :Bool;
 }
 
 struct UnparsedStepLock {

@@ -76,6 +76,9 @@ struct TransactionStepRequest : Request {
   std::vector<LockName> locks;    // kDecide: all of the other partitions. kCommit, kCancel: one a part
   TransactionId digest{};         // kJudge, kDecide
   bool repeated = false;          // an earlier attempt of the call may still be on its way
+  // The coordinator tries again after a conflict, and accepts conflicts in a kJudge that is not refused. One of an older release
+  // does neither, so its steps wait at locks as they did in that release.
+  bool handles_conflicts = false;
   // By which another node reads the client's actions: the client's request, and which of its parts these are.
   std::shared_ptr<const std::string> body;
   std::vector<uint32_t> indexes;

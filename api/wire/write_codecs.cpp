@@ -140,6 +140,7 @@ void unparsed_step_message(Fields& field, TransactionStepRequest& step) {
   field.list("actions", step.indexes, kPartsOfRequestMax);
   field("statements", statements);
   field("clientRequest", client);
+  field("handlesConflicts", step.handles_conflicts);
   if (!field.accepted()) return;
   step.names = std::make_shared<const TransactionNames>(std::move(names));
   step.body = std::make_shared<const std::string>(std::move(client));

@@ -145,13 +145,14 @@ bool holds_home_of(const api::TransactionStepRequest& step, const Lock& lock) {
 uint64_t timeout_at_lock(const api::TransactionStepRequest& step, const Lock& lock) {
   if (step.phase == api::TransactionPhase::kDecide && step.locks.empty()) return kLockWaitMicros;
   const bool is_younger = std::tie(step.names->begun, step.names->attempt) > std::tie(lock.begun, lock.attempt);
+  if (!step.handles_conflicts) return is_younger ? kLockWaitLongMicros : 2 * kLockWaitShortMicros;
   if (step.reads() || !is_younger || lock.transaction == step.names->transaction) return kLockWaitLongMicros;
   return holds_home_of(step, lock) ? 0 : kLockWaitShortMicros;
 }
 
 std::optional<AwaitedLock> lock_awaited_by_step(const action::TransactionStep& action, const Locks& locks) {
   const api::TransactionStepRequest& step = *action.request;
-  if (step.phase == api::TransactionPhase::kJudge) return std::nullopt;
+  if (step.phase == api::TransactionPhase::kJudge && step.handles_conflicts) return std::nullopt;
   for (const std::string& key : std::span(*action.keys).first(step.parts.size())) {
     const Lock* lock = locks.find(key);
     if (!lock || lock->attempt == step.names->attempt) continue;

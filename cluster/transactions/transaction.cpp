@@ -54,6 +54,7 @@ std::shared_ptr<api::TransactionStepRequest> step_of_actions(const TransactionSe
   step->names = std::move(names);
   step->locks = send.locks;
   step->repeated = send.repeated;
+  step->handles_conflicts = true;
   step->indexes = members;
   for (const uint32_t i : members) step->parts.push_back(parts[i]);
   step->table_name = step->table_given = step->parts.front()->table_name;
@@ -187,6 +188,9 @@ TransactionAttempt::Sends TransactionAttempt::refused(bool has_given_up_call) {
 
 TransactionAttempt::Sends TransactionAttempt::decide() {
   state_ = State::kDeciding;
+  for (auto& part : parts_) {
+    if (std::holds_alternative<api::Error>(part)) part = api::ItemAnswer{};  // a locked item that kJudge has passed
+  }
   Sends sends;
   sends.push_back({TransactionPhase::kDecide, 0, locks_, names_->attempt, {}, repeated_ && !retries_});
   return sends;

@@ -255,12 +255,13 @@ void give_up(const TransactionStepRequest& step, TransactionRecord& record) {
   }
 }
 
-// The verdict of kJudge is final, and kDecide evaluates everything again. So a locked item is no objection yet.
+// The verdict of kJudge is final, and kDecide evaluates everything again. So a locked item is no objection yet. Its conflict stays
+// in the response, as the item's reason in case another action cancels the transaction.
 void pass_locked_items(const StepContext& context, api::EvaluatedParts& parts) {
   parts.refused = false;
   for (size_t i = 0; i < parts.answer.parts.size(); ++i) {
-    if (context.locks.find(context.keys[i]) != nullptr) parts.answer.parts[i] = api::ItemAnswer{};
-    parts.refused |= std::holds_alternative<api::Error>(parts.answer.parts[i]);
+    const bool is_locked = context.locks.find(context.keys[i]) != nullptr;
+    parts.refused |= !is_locked && std::holds_alternative<api::Error>(parts.answer.parts[i]);
   }
 }
 
@@ -270,7 +271,8 @@ api::Evaluation judge_or_decide(const StepContext& context, const TransactionSte
   if (decides && is_too_old(context, step)) return too_old();
   api::EvaluatedParts parts = evaluate_parts_of(context, step);
   // Each refused decision takes a place in the record. A client that keeps retrying with one token must not use them all up.
-  if (!decides && parts.refused && record.given_up.size() < kGivenUpMax / 2) pass_locked_items(context, parts);
+  const bool may_pass = !decides && step.handles_conflicts && record.given_up.size() < kGivenUpMax / 2;
+  if (may_pass && parts.refused) pass_locked_items(context, parts);
   if (parts.refused) {
     api::BatchAnswer answer = answer_of({.state = StepState::kRefused}, std::move(parts.answer));
     // Remembered where another copy may come, and find that it could be done, after the locks are gone.

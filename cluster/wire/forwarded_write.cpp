@@ -106,6 +106,7 @@ void write_forwarded_step(const api::TransactionStepRequest& step, const raft::R
   out.setDecided(names.decided.micros);
   out.setDigest(forwarded_id_data(step.digest));
   out.setRepeated(step.repeated);
+  out.setHandlesConflicts(step.handles_conflicts);
   out.setVoucherReplica(voucher.replica.value);
   out.setVoucherTerm(voucher.term);
   auto locks = out.initLocks(static_cast<uint>(step.locks.size()));
@@ -297,6 +298,7 @@ std::shared_ptr<api::Request> read_forwarded_step(WireStep::Reader in, std::stri
   }
   if (!read_forwarded_id(in.getDigest(), step->digest)) return nullptr;
   step->repeated = in.getRepeated();
+  step->handles_conflicts = in.getHandlesConflicts();
   sent.parts.resize(step->parts.size());
   std::iota(sent.parts.begin(), sent.parts.end(), 0);
   return step;

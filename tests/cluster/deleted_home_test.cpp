@@ -79,12 +79,15 @@ TEST_F(DeletedHome, ItsDecisionsAreCommittedBeforeItIsDropped) {
   node_.reset();
   ASSERT_NO_FATAL_FAILURE(leave_half_a_transaction());
   ASSERT_NO_FATAL_FAILURE(start());
-  EXPECT_EQ(call(*node_, "GetItem", get_json(1, 1)).text, "{}");
+  // A consistent get asks the home for its decision, whereas a default one shows what is stored.
+  const std::string get_stored = R"({"TableName":"rows","Key":{)" + key_json(1, 1) + "}}";
+  EXPECT_THAT(call(*node_, "GetItem", get_json(1, 1)).text, testing::HasSubstr("p1"));
+  EXPECT_EQ(call(*node_, "GetItem", get_stored).text, "{}");
 
   ASSERT_TRUE(call(*node_, "DeleteTable", R"({"TableName":"home"})").ok);
   ASSERT_TRUE(create_home());
   ASSERT_TRUE(eventually([&] { return node_->status_json().find("home//") == std::string::npos; }));
-  EXPECT_THAT(call(*node_, "GetItem", get_json(1, 1)).text, testing::HasSubstr("p1"));
+  EXPECT_THAT(call(*node_, "GetItem", get_stored).text, testing::HasSubstr("p1"));
 }
 
 // Partitions that answer as the test says.

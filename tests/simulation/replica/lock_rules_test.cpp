@@ -64,7 +64,9 @@ class LockRules : public testing::Test {
     const auto request =
         request_of(kind == "Get" ? "TransactGetItems" : "TransactWriteItems", R"({"TransactItems":[)" + actions + "]}");
     const auto& parts = static_cast<const api::BatchOperation&>(*request->operation).parts(*request);
-    return submit(step_of_actions({phase, 0, std::move(locks), names->attempt}, names, parts, members), std::move(keys));
+    const auto step = step_of_actions({phase, 0, std::move(locks), names->attempt}, names, parts, members);
+    step->handles_conflicts = !has_older_coordinator_;
+    return submit(step, std::move(keys));
   }
   Token about(Phase phase, const Names& names, const LockName& item) {
     return submit(api::new_step(phase, names, {item}), {item.key});
@@ -114,6 +116,7 @@ class LockRules : public testing::Test {
 
   Carrier partition_;
   bool has_slow_disk_ = false;  // steps are evaluated, but not synced
+  bool has_older_coordinator_ = false;
   const Names first_ = transaction(1);
 };
 
@@ -285,6 +288,26 @@ TEST_F(LockRules, TheJudgePassesALockedItemButNoOther) {
   lock(first_, "a", "Delete");
   EXPECT_EQ(note(act(Phase::kJudge, transaction(2, "a"), {"a"}, {}, "Update", kIfAbsent)).state, StepState::kDone);
   EXPECT_EQ(note(act(Phase::kJudge, transaction(2, "a"), {"a", "b"}, {}, "Update", kIfAbsent)).state, StepState::kRefused);
+}
+
+TEST_F(LockRules, TheJudgeReportsTheConflictThatItPasses) {
+  lock(first_, "a");
+  const Token judged = act(Phase::kJudge, transaction(2, "a"), {"a"});
+  EXPECT_EQ(note(judged).state, StepState::kDone);
+  const auto& part = std::get<api::BatchAnswer>(*partition_.answers.at(judged)).parts.at(0);
+  ASSERT_TRUE(std::holds_alternative<api::Error>(part));
+  EXPECT_EQ(std::get<api::Error>(part).code, api::ErrorCode::kTransactionConflict);
+}
+
+TEST_F(LockRules, ACoordinatorThatDoesNotRetryWaitsForAnOlderTransaction) {
+  const LockName held = lock(first_, "a");
+  has_older_coordinator_ = true;
+  const Token judged = act(Phase::kJudge, transaction(2, "a"), {"a"});
+  const Token locked = act(Phase::kLock, transaction(3), {"a"});
+  pass(kLockWaitLongMicros - 1);
+  EXPECT_FALSE(partition_.answered(judged) || partition_.answered(locked));
+  about(Phase::kCancel, first_, held);
+  for (const Token token : {judged, locked}) EXPECT_EQ(note(token).state, StepState::kDone);
 }
 
 TEST_F(LockRules, RetriesAtAStuckLockDoNotUseUpAToken) {

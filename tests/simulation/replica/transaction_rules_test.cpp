@@ -297,6 +297,20 @@ TEST_F(TransactionCoordinator, GivesUpARepeatedCallBeforeItReportsARefusal) {
   EXPECT_EQ(attempt.on_reply(sent.at(0), refusal(api::validation_error("no"))).at(0).phase, TransactionPhase::kGiveUp);
 }
 
+// If the response to kDecide is lost, that of its second copy comes from the record, and does not replace what kJudge said.
+TEST_F(TransactionCoordinator, ForgetsAConflictThatTheJudgePassed) {
+  TransactionAttempt other(std::make_shared<const api::TransactionNames>(), {{"Tab", key_of("home")}, {"Other", key_of("a")}},
+                           {{0}, {1}}, false, true);
+  const auto first_round = other.begin();
+  api::Answer passed = said({});
+  std::get<api::BatchAnswer>(passed).parts.front() = api::transaction_conflict().error;
+  other.on_reply(first_round.at(0), passed);
+  const auto decisions = other.on_reply(first_round.at(1), said({}));
+  other.on_reply(decisions.at(0), said({.state = StepState::kDecided}));
+  ASSERT_EQ(other.end(), TransactionEnd::kDone);
+  EXPECT_FALSE(std::holds_alternative<api::Error>(other.take_answer()->parts.at(0)));
+}
+
 // It may be decided, or be so yet.
 TEST_F(TransactionCoordinator, CancelsNothingWhileItIsInDoubt) {
   ASSERT_EQ(sent.size(), 1u);

@@ -49,13 +49,8 @@ class TransactionOrderRun final : public RelayRun {
     });
   }
 
-  // Both partitions keep a majority, and the third node coordinates.
   void read_without_the_home() {
-    Host& home = host(placements_known_to(host(1)).back().leader);
-    Network::get().forbid_tunnels();
-    coordinator_ = &host(home.number % 3 + 1);
-    Host& reader = host(coordinator_->number % 3 + 1);
-    cut_both_ways(home, reader);
+    cut_off_the_home();
     Nanos longest = 0;
     bool running = true;
     const std::jthread writer([&] { add_to_all_while(running); });
@@ -67,6 +62,37 @@ class TransactionOrderRun final : public RelayRun {
     running = false;
     require(longest >= kSecond, "no get has waited for the home");
     require(longest < kSecond + 10 * kZoneRoundTrip, "a get fails, or waits too long for the home");
+  }
+
+  // A statement reads its keys one after the other, and each may wait for the home.
+  void select_without_the_home() {
+    cut_off_the_home();
+    std::string actions = add_to(0);
+    std::string keys;
+    for (char key = 'a'; key <= 'j'; ++key) {
+      keys.append(keys.empty() ? "'" : ",'").append(1, key).append("'");
+      for (size_t i = 1; i < kTables; ++i)
+        actions += R"(,{"Put":{"TableName":")" + table(i) + R"(","Item":{"k":{"S":")" + key + R"("}}}})";
+    }
+    bool running = true;
+    const std::jthread writer([&] {
+      while (running) coordinator_->ask(new_request("TransactWriteItems", R"({"TransactItems":[)" + actions + "]}"), 6 * kSecond);
+    });
+    size_t failed = 0;
+    size_t short_pages = 0;
+    for (size_t turn = 0; turn < 12; ++turn) {
+      const std::string select = "SELECT * FROM " + table(1 + turn % (kTables - 1)) + " WHERE k IN [" + keys + "]";
+      const Host::Attempt attempt =
+          coordinator_->ask(new_request("ExecuteStatement", R"({"ConsistentRead":true,"Statement":")" + select + "\"}"), 4 * kSecond);
+      if (!attempt.result || !attempt.result->ok()) {
+        ++failed;
+      } else if (!std::get<api::PageAnswer>(**attempt.result).next_token.empty()) {
+        ++short_pages;
+      }
+    }
+    running = false;
+    require(failed == 0, "a statement fails, or waits for the home once for each key");
+    require(short_pages != 0, "no statement has waited for the home three times");
   }
 
   // The node dies when it has locked items. A single write waits for two seconds, so it outlasts those locks.
@@ -110,6 +136,14 @@ class TransactionOrderRun final : public RelayRun {
     std::string json = R"({"TransactItems":[)";
     for (size_t i = 0; i < kTables; ++i) json.append(i == 0 ? "" : ",").append(action(i));
     return json + "]}";
+  }
+
+  // Separates the home's leader from one other node. All partitions keep a majority, and the third node coordinates.
+  void cut_off_the_home() {
+    Host& home = host(placements_known_to(host(1)).back().leader);
+    Network::get().forbid_tunnels();
+    coordinator_ = &host(home.number % 3 + 1);
+    cut_both_ways(home, host(coordinator_->number % 3 + 1));
   }
 
   static Request read_of_kind(size_t kind, size_t i) {
@@ -200,6 +234,10 @@ TEST(TransactionOrderSimulation, NoReadMissesWhatAnEarlierOneSaw) {
 
 TEST(TransactionOrderSimulation, AGetWaitsASecondForTheHome) {
   run_transaction_order(&TransactionOrderRun::read_without_the_home);
+}
+
+TEST(TransactionOrderSimulation, AStatementEndsItsPageBeforeItsWaitsAddUp) {
+  run_transaction_order(&TransactionOrderRun::select_without_the_home);
 }
 
 TEST(TransactionOrderSimulation, TheLocksOfADeadCoordinatorLastASecond) {

@@ -271,7 +271,7 @@ TEST(OperationCodecs, WhatAParserRefusedIsRefused) {
       {"LoadRows", "rows", 1},
       {"JournalCall", "kind", 8},
       {"JournalRow", "kind", 1},
-      {"TransactionStep", "phase", 12},
+      {"TransactionStep", "phase", 13},
       {"TransactionStep", "actions", 0},
       {"TransactionStep", "locks", 1},
       {"TransactionStep", "call", data_of("short")},
