@@ -255,8 +255,8 @@ void give_up(const TransactionStepRequest& step, TransactionRecord& record) {
   }
 }
 
-// The verdict of kJudge is final, and kDecide evaluates everything again. So a locked item is no objection yet. Its conflict stays
-// in the response, as the item's reason in case another action cancels the transaction.
+// The verdict of kJudge is final, and kDecide evaluates everything again. So a locked item is no objection yet. Its conflict
+// stays in the response, as the item's reason in case another action cancels the transaction.
 void pass_locked_items(const StepContext& context, api::EvaluatedParts& parts) {
   parts.refused = false;
   for (size_t i = 0; i < parts.answer.parts.size(); ++i) {

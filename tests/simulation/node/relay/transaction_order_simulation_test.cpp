@@ -82,8 +82,8 @@ class TransactionOrderRun final : public RelayRun {
     size_t short_pages = 0;
     for (size_t turn = 0; turn < 12; ++turn) {
       const std::string select = "SELECT * FROM " + table(1 + turn % (kTables - 1)) + " WHERE k IN [" + keys + "]";
-      const Host::Attempt attempt =
-          coordinator_->ask(new_request("ExecuteStatement", R"({"ConsistentRead":true,"Statement":")" + select + "\"}"), 4 * kSecond);
+      const Host::Attempt attempt = coordinator_->ask(
+          new_request("ExecuteStatement", R"({"ConsistentRead":true,"Statement":")" + select + "\"}"), 4 * kSecond);
       if (!attempt.result || !attempt.result->ok()) {
         ++failed;
       } else if (!std::get<api::PageAnswer>(**attempt.result).next_token.empty()) {
