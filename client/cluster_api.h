@@ -28,6 +28,8 @@ class ClusterApi {
   }
   // For a caller that has to repeat a successful call, such as a batch with unprocessed items.
   virtual RetryPolicy retry_policy() const { return RetryPolicy(Retries::kAll); }
+  // Whoever polls a job passes on the FailureMessage of each description, even if it is empty. A command shows each new one.
+  virtual void report_wait(const std::string& /*reason*/) {}
 };
 
 // A new one. Its calls fail once the token says so: at once, or as soon as they can.

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "monitoring/connection_fault.h"
+
 namespace stator::client {
 
 size_t ServerHealth::current(size_t nodes) const {
@@ -43,7 +45,12 @@ std::string origin_url(const net::HttpEndpoint& endpoint) {
   return (endpoint.tls ? "https://" : "http://") + endpoint.host_header();
 }
 
-std::string connection_advice(net::HttpFault fault, const char* address_flag) {
+std::string connection_advice(net::HttpFault fault, const std::string& error, const char* address_flag) {
+  const monitoring::ConnectionFault cause = monitoring::classify_connection_error(error);
+  if (cause == monitoring::ConnectionFault::kExpiredCertificate)
+    return "; renew the server's certificate, and do not restart the server before that";
+  if (cause == monitoring::ConnectionFault::kSilent && fault == net::HttpFault::kUnreachable)
+    return std::string("; check the network and whether the server is suspended, or name another with ") + address_flag;
   if (fault == net::HttpFault::kUntrusted) return "; name the server's certificate authority with --ca-bundle or AWS_CA_BUNDLE";
   if (fault == net::HttpFault::kUnreachable) return std::string("; start the server, or name another with ") + address_flag;
   return {};

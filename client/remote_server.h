@@ -61,7 +61,7 @@ bool refuses_access_key(const std::string& body);
 // Returns the scheme, host and port.
 std::string origin_url(const net::HttpEndpoint& endpoint);
 
-// What to add to the message of a call that failed with `fault`, if the server has never answered. May be empty.
-std::string connection_advice(net::HttpFault fault, const char* address_flag = "--endpoint-url");
+// What to add to the `error` of a call that failed with `fault`, if the server has never answered. May be empty.
+std::string connection_advice(net::HttpFault fault, const std::string& error, const char* address_flag = "--endpoint-url");
 
 }  // namespace stator::client

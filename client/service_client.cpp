@@ -9,6 +9,7 @@
 
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
+#include "monitoring/connection_fault.h"
 #include "net/http/admin_hint.h"
 #include "net/http/source_header.h"
 #include "os/random.h"
@@ -39,10 +40,12 @@ std::string new_invocation_id() {
   return id;
 }
 
-std::string first_contact_advice(net::HttpFault fault, const Server& server) {
-  if (server.side_flag.empty()) return connection_advice(fault);
-  if (fault == net::HttpFault::kUntrusted) return "; name its certificate authority with " + server.side_flag + "-ca-bundle";
-  return connection_advice(fault, server.side_flag.c_str());
+std::string first_contact_advice(net::HttpFault fault, const std::string& error, const Server& server) {
+  if (server.side_flag.empty()) return connection_advice(fault, error);
+  const bool has_expired = monitoring::classify_connection_error(error) == monitoring::ConnectionFault::kExpiredCertificate;
+  if (fault == net::HttpFault::kUntrusted && !has_expired)
+    return "; name its certificate authority with " + server.side_flag + "-ca-bundle";
+  return connection_advice(fault, error, server.side_flag.c_str());
 }
 
 std::vector<std::unique_ptr<net::HttpClient>> clients_of(const Server& server) {
@@ -119,9 +122,15 @@ RetryPolicy ServiceClient::retry_policy() const {
   });
 }
 
+void ServiceClient::report_wait(const std::string& reason) {
+  if (std::exchange(wait_reason_, reason) != reason && !reason.empty() && server_.warn) server_.warn(reason);
+}
+
 ServiceError ServiceClient::error_of(const model::Result<net::HttpReply, std::string>& reply) const {
-  if (!reply)
-    return {{}, reply.error() + (could_sign_ && !server_.health->reached ? first_contact_advice(last_fault_, server_) : "")};
+  if (!reply) {
+    const bool is_first_contact = could_sign_ && !server_.health->reached;
+    return {{}, reply.error() + (is_first_contact ? first_contact_advice(last_fault_, reply.error(), server_) : "")};
+  }
   ServiceError error = api::read_service_error(reply->body).value_or(ServiceError{});
   error.status = reply->status;
   if (error.message.empty() && error.type.empty()) error.message = "HTTP status " + std::to_string(reply->status);

@@ -24,6 +24,7 @@ class ServiceClient final : public ClusterApi {
   // All attempts have one invocation id, so Stator carries out a write once, and a late attempt undoes no later write.
   model::Result<std::string, ServiceError> call(std::string_view operation, std::string_view body) override;
   RetryPolicy retry_policy() const override;
+  void report_wait(const std::string& reason) override;
   // One request to the current endpoint, whatever its status. The error says why there is no answer.
   model::Result<net::HttpReply, std::string> call_once(std::string_view operation, std::string_view body,
                                                        std::chrono::milliseconds timeout, const std::string& invocation = {});
@@ -45,7 +46,8 @@ class ServiceClient final : public ClusterApi {
   size_t current_ = 0;  // the node of the last request
   net::HttpFault last_fault_ = {};
   std::string last_date_;
-  bool could_sign_ = true;  // the last request
+  std::string wait_reason_;  // as last reported
+  bool could_sign_ = true;   // the last request
   // Why requests carry placeholder keys. Their source may be slow to fail, so it is asked again only if the server refuses these.
   std::string signing_error_;
   const std::stop_token stop_;

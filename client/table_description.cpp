@@ -83,6 +83,8 @@ TableDescription read_table_description(const std::string& answer) {
   for (const imports::Node& witness : described(table, "GlobalTableWitnesses").elements)
     description.witnesses.push_back(described(witness, "RegionName").text);
   description.identity = described(table, "TableId").text + "@" + described(table, "CreationDateTime").text;
+  description.wait_reason =
+      described(table, "FailureMessage").text + described(described(table, "RestoreSummary"), "FailureMessage").text;
   description.json = answer;
   return description;
 }
@@ -100,6 +102,7 @@ DescribedTable await_table(ClusterApi& client, const std::string& table, os::Ret
   while (true) {
     DescribedTable description = describe_table(client, table);
     if (done(description) || !retry.wait()) return description;
+    if (description) client.report_wait(description->wait_reason);
   }
 }
 

@@ -25,6 +25,7 @@ struct TableDescription {
   std::string json = {};                                   // the whole answer
   // Tells tables of one name apart. DynamoDB Local has no TableId, and different servers have the same ARN.
   std::string identity = {};
+  std::string wait_reason = {};  // of its restore or of the build of an index; empty if neither waits
 };
 using DescribedTable = model::Result<TableDescription, ServiceError>;
 
@@ -33,6 +34,7 @@ TableDescription read_table_description(const std::string& answer);
 DescribedTable describe_table(ClusterApi& client, const std::string& table);
 
 // Describes the table until `done` accepts the description or the error, or until `retry` gives up. Returns the last result.
+// Meanwhile it reports what the table waits for.
 DescribedTable await_table(ClusterApi& client, const std::string& table, os::Retry retry,
                            const std::function<bool(const DescribedTable&)>& done);
 

@@ -37,7 +37,7 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
     {ProblemKind::kRegionReplicaDamaged, "region_replica_damaged", "critical", "StatorRegionReplicaDamaged", false,
      "Replace the replica. `stator region list` names the steps."},
     {ProblemKind::kCertificateExpired, "certificate_expired", "critical", "StatorCertificateExpired", false,
-     "Renew the certificate; nodes reload it without a restart. Until then, new connections fail."},
+     "Renew the certificate; nodes reload it without a restart. Until then, new connections fail, so do not restart a node."},
     {ProblemKind::kNodeDown, "node_down", "warning", "StatorNodeDisconnected", true,
      "Start or resume the node, or repair the network. If its machine is gone for good, decommission it."},
     {ProblemKind::kNodeCrashing, "node_crashing", "warning", "StatorNodeCrashing", false,

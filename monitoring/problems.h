@@ -66,7 +66,9 @@ struct Problem {
   std::string advice;
   std::string runbook;           // the anchor of its section in docs/runbook.md
   bool blocks_restarts = false;  // no node should be stopped meanwhile
+  std::string reason = {};       // why a node cannot be reached, if that is known; the advice then depends on it
 
+  std::string text_with_reason() const { return reason.empty() ? text : text + ": " + reason; }
   bool is(ProblemKind other) const;
   // False for what is only shown.
   bool is_unhealthy() const { return severity != "info"; }

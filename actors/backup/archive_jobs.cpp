@@ -34,16 +34,14 @@ ArchiveResult<void> run_archive_work(const ArchiveJob::Work& work, ArchiveJobMem
   }
 }
 
-// Tells group 0 why the job waits; an empty `reason` means that it goes on. A report that is lost is repeated after the next
-// step.
+}  // namespace
+
 void publish_wait_reason(NodeContext& node, const std::string& name, const std::string& reason) {
   const auto state = node.state();
   if (!state || api::find_wait_reason(cluster::StateView(*state), name) == reason) return;
   node.call(api::archive_report_call({api::ArchiveStep::kJobWaits, name, reason}), JobClock::now() + kWaitReportTimeout,
             [](const api::Result<api::Answer>& /*result*/) {});
 }
-
-}  // namespace
 
 // Three lanes take memory, and all may fill at once. Each can always run one step, because jobs wait for those of other lanes.
 size_t ArchiveJobs::affordable_steps(size_t lane) const {

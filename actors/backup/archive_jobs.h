@@ -23,6 +23,9 @@ namespace stator::actors {
 inline constexpr size_t kArchiveJobsMax = 8;
 inline constexpr uint32_t kArchiveWarningsMax = 5;  // log lines a minute: an unreachable archive fails all jobs
 
+// Tells group 0 why the job waits; an empty `reason` means that it goes on. The report may be lost, so repeat the call.
+void publish_wait_reason(NodeContext& node, const std::string& name, const std::string& reason);
+
 enum class ArchiveLane : uint8_t {
   kShort,     // claims and deletions; never cancelled
   kRecovery,  // visits of tables with point-in-time recovery

@@ -218,16 +218,26 @@ void hand_over_leaderships(ClusterView& view, GraphHandover& graphs) {
     spdlog::info("leaderships handed over count={} all={}", transfers.size(), led.empty() && metadata_replica == 0);
 }
 
-std::string describe_missing_leaders(const ClusterView& view, const cluster::ClusterState& state) {
+std::string describe_missing_leaders(const ClusterView& view, const cluster::ClusterState& state,
+                                     std::set<model::PartitionId>& suspects) {
+  const auto peers = view.peers.snapshot();
+  const auto is_present = [&](const auto& node) {
+    return node.first == view.self() || peers->of(node.first).runs_with(node.second.incarnation);
+  };
+  const bool all_present = std::ranges::all_of(state.nodes, is_present);
+  const std::set<model::PartitionId> earlier = std::exchange(suspects, {});
+  const auto suspect = [&](model::PartitionId group) {
+    suspects.insert(group);
+    return !all_present || earlier.contains(group);
+  };
   size_t leaderless = 0;
-  for (const auto& [id, partition] : state.partitions) leaderless += view.leaders.find(id) ? 0 : 1;
-  const bool metadata = !view.metadata_leader();
+  for (const auto& [id, partition] : state.partitions) leaderless += !view.leaders.find(id) && suspect(id) ? 1 : 0;
+  const bool metadata = !view.metadata_leader() && suspect({});
   if (!metadata && leaderless == 0) return {};
   size_t counted = 0;
   size_t reached = 0;
   std::string missing;
   const raft::Membership voters = state.wished_metadata_members();
-  const auto peers = view.peers.snapshot();
   for (const auto& [id, node] : state.nodes) {
     if (metadata && !raft::is_voter(voters, node.metadata_replica)) continue;
     ++counted;

@@ -2,6 +2,7 @@
 // are steps of the metadata actor's jobs; none blocks.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "actors/metadata/cluster_view.h"
@@ -23,7 +24,10 @@ void follow_verdict(ClusterView& view, GraphHandover& graphs);
 // For an orderly stop. Blocks until others lead, or for two seconds. Vector indexes may take ten more.
 void hand_over_leaderships(ClusterView& view, GraphHandover& graphs);
 
-// What has no leader, and which nodes are missing. Empty if everything is led.
-std::string describe_missing_leaders(const ClusterView& view, const cluster::ClusterState& state);
+// What has no leader, and which nodes are missing. Empty if everything is led. Groups also lack a leader for a moment when they
+// are created, deleted, split or handed over. So while no node is missing, a group counts only if it had no leader in the
+// previous call either. `suspects` carries those groups from call to call.
+std::string describe_missing_leaders(const ClusterView& view, const cluster::ClusterState& state,
+                                     std::set<model::PartitionId>& suspects);
 
 }  // namespace stator::actors

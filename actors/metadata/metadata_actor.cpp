@@ -91,7 +91,7 @@ class MetadataState final : public JobOwner {
   void check_leaders(const JobStep& step) {
     const ClusterView::StatePtr state = view_.state();
     if (!state) return;
-    const std::string missing = describe_missing_leaders(view_, *state);
+    const std::string missing = describe_missing_leaders(view_, *state, leaderless_);
     if (!missing.empty()) step.fail(missing);
     if (std::exchange(missing_leaders_, missing) == missing) return;
     if (missing.empty()) return spdlog::info("every partition has a leader");
@@ -105,7 +105,8 @@ class MetadataState final : public JobOwner {
   const SplitCoordinator splits_;
   cluster::Planner planner_;
   AutoScaler scaler_;
-  std::string missing_leaders_;  // as last logged
+  std::string missing_leaders_;              // as last logged
+  std::set<model::PartitionId> leaderless_;  // at the last check
 };
 
 MetadataProtocol::behavior_type metadata_behavior(JobLoop* loop, MetadataState* state) {

@@ -4,9 +4,43 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/backup/archive_jobs.h"
+#include "actors/upkeep/index_builder.h"
+#include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/load_state.h"
+#include "cluster/metadata/state_view.h"
+#include "monitoring/problems.h"
 
 namespace stator::actors {
+namespace {
+
+// Shorter waits are part of every build.
+constexpr std::chrono::seconds kBuildWaitShownAfter{3};
+
+std::string find_build_wait(const os::WorkWaits& waits, const std::string& table) {
+  const auto now = std::chrono::steady_clock::now();
+  for (const os::WorkWaits::Entry& wait : waits.entries()) {
+    if (is_index_build_of(wait, table) && now - wait.since >= kBuildWaitShownAfter) return wait.cause;
+  }
+  return {};
+}
+
+std::string build_wait_prefix(model::NodeId node) {
+  return "The index build on " + monitoring::node_subject(node.value) + " waits for ";
+}
+
+// Several nodes may build parts of an index, but DescribeTable shows one reason. So that they do not overwrite each other, a
+// reason belongs to the node that it names for as long as that node is up.
+void publish_build_wait(const ClusterView& view, const cluster::ClusterState& state, NodeContext& node, const std::string& job,
+                        const std::string& cause) {
+  const std::string published = api::find_wait_reason(cluster::StateView(state), job);
+  for (const auto& [id, member] : state.nodes) {
+    if (id != view.self() && view.is_up(id) && published.starts_with(build_wait_prefix(id))) return;
+  }
+  publish_wait_reason(node, job, cause.empty() ? "" : build_wait_prefix(view.self()) + cause);
+}
+
+}  // namespace
 
 JobSampler::Build JobSampler::measure_build(const ClusterView& view, const cluster::ClusterState& state,
                                             const model::Table& table) {
@@ -24,34 +58,41 @@ JobSampler::Build JobSampler::measure_build(const ClusterView& view, const clust
   return build;
 }
 
-void JobSampler::list_builds(const ClusterView& view, const cluster::ClusterState& state, JobBoard& board) {
+void JobSampler::list_builds(const ClusterView& view, const cluster::ClusterState& state, const os::WorkWaits& waits,
+                             NodeContext& node, JobBoard& board) {
   const std::map<std::string, Build> previous = std::exchange(builds_, {});
   for (const auto& [table_name, table] : state.tables) {
+    if (std::ranges::none_of(table.global_indexes, &model::GlobalIndex::backfilling)) continue;
     Build build = measure_build(view, state, table);
-    if (build.done == build.total) continue;
     const Job job{
         .kind = "index_build", .subject = table.uuid, .table = table_name, .scope = JobScope::kPartitionLeader, .unit = "items"};
     const std::string name = job.name();
+    const std::string cause = find_build_wait(waits, table_name);
+    publish_build_wait(view, state, node, name, cause);
+    if (build.done == build.total && cause.empty()) continue;
     // What another leader has read must not count for this node's rate.
     const auto before = previous.find(name);
     const bool comparable = before != previous.end() && before->second.partitions == build.partitions;
     const uint64_t added = comparable ? build.done - std::min(build.done, before->second.done) : 0;
     board.describe(name, job, "partition");
     board.set_state(name, JobState::kRunning);
+    board.set_wait(name, cause);
     board.set_progress(name, build.done - added, build.total);
     board.add_progress(name, added);
     builds_.emplace(name, std::move(build));
   }
   for (const auto& [name, build] : previous) {
-    if (!builds_.contains(name)) board.remove(name);
+    if (builds_.contains(name)) continue;
+    board.remove(name);
+    publish_build_wait(view, state, node, name, {});
   }
 }
 
-void JobSampler::tick(JobTime now, const ClusterView& view, const os::BackgroundBudget& budget, JobBoard& board) {
+void JobSampler::tick(JobTime now, const ClusterView& view, const NodeStorage& storage, NodeContext& node, JobBoard& board) {
   if (now < next_sample_) return;
   next_sample_ = now + std::chrono::seconds(1);
-  if (const ClusterView::StatePtr state = view.state()) list_builds(view, *state, board);
-  board.sample(now, budget.limits(os::BackgroundClass::kJob));
+  if (const ClusterView::StatePtr state = view.state()) list_builds(view, *state, *storage.waits, node, board);
+  board.sample(now, storage.background->limits(os::BackgroundClass::kJob));
 }
 
 }  // namespace stator::actors

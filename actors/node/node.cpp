@@ -242,7 +242,7 @@ void Node::tick(std::chrono::steady_clock::time_point now) {
   Parts& p = *parts_;
   p.health.check_store();
   p.delays.tick(now);
-  p.job_sampler.tick(now, p.view, *p.storage.background, *p.board);
+  p.job_sampler.tick(now, p.view, p.storage, p.context, *p.board);
   p.router->tick();  // also before there is a leader: requests that came too early end at their deadline
   if (!p.view.alone()) {
     if (p.router->has_waiting_calls()) p.view.ticks.raise();

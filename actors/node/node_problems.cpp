@@ -18,6 +18,7 @@
 #include "cluster/metadata/planner/repair_plan.h"
 #include "cluster/metadata/whole_collections.h"
 #include "model/text.h"
+#include "monitoring/connection_fault.h"
 #include "storage/engine/internals/table_cache.h"
 
 namespace stator::actors {
@@ -170,12 +171,23 @@ void add_impairments(const ClusterView& view, const Symptoms& symptoms, Problems
   problems.back().blocks_restarts = stuck || verdict.has_any({kDiskHung, kMetadataStale});
 }
 
+// Returns an empty text if the link to the peer works, or has not been tried yet.
+std::string link_failure_of(const ClusterView& view, model::NodeId peer) {
+  const net::Mesh* link = view.link();
+  if (link == nullptr) return {};
+  const auto failures = link->stats().failures.get();
+  const auto found = failures->find(peer);
+  return found == failures->end() ? std::string() : found->second;
+}
+
 void add_member_problems(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
   const std::string self = node_subject(view.self().value);
   if (!view.has_majority())
     problems.push_back(make_problem(ProblemKind::kMajorityLost, {}, self + " does not reach a majority of the cluster"));
   for (const auto& [id, node] : state.nodes) {
-    if (!view.is_up(id)) add_about_node(ProblemKind::kNodeDown, id, " is unreachable", problems);
+    if (view.is_up(id)) continue;
+    add_about_node(ProblemKind::kNodeDown, id, " is unreachable", problems);
+    explain_connection_error("it", link_failure_of(view, id), problems.back());
   }
   for (const auto& [id, progress] : rebuilding_nodes(view)) {
     const std::string count = std::to_string(progress.rebuilt) + " of " + std::to_string(progress.replicas);
@@ -192,6 +204,9 @@ void add_broken_links(const ClusterView& view, Problems& problems) {
                                 node_subject(std::max(peer, view.self()).value);
     const std::string text = "the " + subject + " is broken or loses packets; " + node_subject(relay.value) + " relays";
     problems.push_back(make_problem(ProblemKind::kLinkBroken, subject, text));
+    if (const std::string failure = link_failure_of(view, peer);
+        is_rejected_certificate(monitoring::classify_connection_error(failure)))
+      explain_connection_error(node_subject(peer.value), failure, problems.back());
   }
 }
 

@@ -50,6 +50,7 @@ double recent_job_rate(const JobStatus& job) {
 
 // Returns an empty name if the job is not at work. A job that has failed once is kRetrying for all of its next step.
 std::string_view job_limit_name(const JobStatus& job, bool budget_limits) {
+  if (!job.waits_for.empty()) return {};
   if (job.state == JobState::kQueued) return "slots";
   if (job.state != JobState::kRunning && (job.state != JobState::kRetrying || recent_job_rate(job) == 0)) return {};
   if (job.pacing == JobPacing::kOwnRate) return "own_rate";
@@ -97,6 +98,7 @@ void write_job_status(api::json::Writer& out, const std::string& name, const Job
   } else {
     out.key("last_error").null();
   }
+  if (!job.waits_for.empty()) out.key("waits_for").string(job.waits_for);
   if (is_finite_job(job)) write_job_speed(out, job, budget_limits);
   out.end_object();
 }
@@ -145,6 +147,11 @@ void JobBoard::add_progress(const std::string& name, uint64_t done) {
 void JobBoard::set_pacing(const std::string& name, JobPacing pacing) {
   const os::MutexLock lock(mutex_);
   if (const auto job = jobs_.find(name); job != jobs_.end()) job->second.pacing = pacing;
+}
+
+void JobBoard::set_wait(const std::string& name, const std::string& cause) {
+  const os::MutexLock lock(mutex_);
+  if (const auto job = jobs_.find(name); job != jobs_.end()) job->second.waits_for = printable_job_error(cause);
 }
 
 void JobBoard::sample(JobTime now, bool budget_limits) {

@@ -41,6 +41,7 @@ struct JobStatus {
   std::optional<JobTime> last_failure;
   JobTime failing_since;   // the first of the consecutive failures
   std::string last_error;  // stays after a success
+  std::string waits_for;   // what keeps a running job from making progress, if anything does
   JobPacing pacing = JobPacing::kBudget;
   uint64_t added = 0;                                 // by add_progress(), in all steps
   std::vector<std::pair<JobTime, uint64_t>> samples;  // the most recent values of `added`
@@ -66,6 +67,7 @@ class JobBoard {
   void set_progress(const std::string& name, uint64_t done, uint64_t total);
   void add_progress(const std::string& name, uint64_t done);
   void set_pacing(const std::string& name, JobPacing pacing);
+  void set_wait(const std::string& name, const std::string& cause);
   void record_step(const std::string& name, const std::optional<std::string>& error, JobTime now);
 
   // Rates cover the last kJobSamplesMax calls. `budget_limits` says whether the node slows its jobs down for clients.

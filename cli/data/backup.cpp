@@ -62,6 +62,17 @@ std::string text_in(const std::string& answer, std::initializer_list<std::string
   return value.is_string() ? std::string(api::json::text_of(value)) : std::string();
 }
 
+std::string backup_wait_reason(const std::string& described) {
+  return text_in(described, {"BackupDescription", "FailureMessage"});
+}
+
+// Only DescribeBackup has the reason. The list is still right if that call fails.
+void report_waiting_backup(const std::string& arn, ServiceClient& client) {
+  const auto described = client.call("DescribeBackup", object_of({{"BackupArn", arn}}));
+  if (const std::string reason = described ? backup_wait_reason(*described) : ""; !reason.empty())
+    print_error(arn + ": " + reason);
+}
+
 int create_backup(const BackupCommand& command, ServiceClient& client) {
   const auto answer = client.call("CreateBackup", object_of({{"TableName", command.table}, {"BackupName", command.name}}));
   if (!answer.ok()) return fail_with(answer.error());
@@ -74,6 +85,7 @@ int create_backup(const BackupCommand& command, ServiceClient& client) {
       std::printf("%s\n", arn.c_str());
       return 0;
     }
+    client.report_wait(backup_wait_reason(*described));
     std::this_thread::sleep_for(kBackupPoll);
   }
 }
@@ -105,6 +117,7 @@ int list_backups(const BackupCommand& command, ServiceClient& client) {
         row.push_back(text_field(backup, name).value_or(""));
       row.push_back(backup_created_text(backup));
       row.push_back(std::to_string(api::json::number_field(backup, "BackupSizeBytes").value_or(0)));
+      if (row[0] == "CREATING") report_waiting_backup(row[3], client);
     }
   }
   if (command.json) return print_json("[" + summaries + "]");

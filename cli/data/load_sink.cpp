@@ -13,6 +13,7 @@
 #include "api/operations/shared/encryption_keys.h"
 #include "cli/client/server.h"
 #include "cli/server_names.h"
+#include "client/table_description.h"
 #include "model/digest.h"
 #include "os/random.h"
 #include "os/retry.h"
@@ -81,7 +82,10 @@ class LoadSink final : public ItemSink {
       const auto answer = call_when_known(*clients_.front(), "EndLoad", api::end_load_body(target_.name, load_, secret_, false));
       if (!answer) return model::Failure(answer.error());
       whole_ = says(*answer, "Finished");
-      if (!whole_) poll.wait();
+      if (whole_) break;
+      if (const auto table = client::describe_table(*clients_.front(), target_.name))
+        clients_.front()->report_wait(table->wait_reason);
+      poll.wait();
     }
     return {};
   }

@@ -83,7 +83,7 @@ End follow(const StreamCommand& command, const Server& server, const net::HttpEn
   const auto status = answer.get(path + "?from=" + api::percent_encoded(from), headers, kConnectTime, kSilenceMax);
   if (!status.ok() || *status != 200) {
     why = status.ok() ? "status " + std::to_string(*status) : status.error();
-    if (answer.fault() == net::HttpFault::kUntrusted) why += connection_advice(answer.fault());
+    if (answer.fault() == net::HttpFault::kUntrusted) why += connection_advice(answer.fault(), why);
     if (!status.ok() || *status >= 500 || *status == 408 || *status == 429) return End::kLost;
     const std::string body = answer.rest(kSilenceMax);
     if (!with_keys && refuses_access_key(body)) return wait_for_keys();

@@ -27,6 +27,7 @@ void problem_fields(api::json::Fields& field, monitoring::Problem& problem) {
   field("severity", problem.severity);
   field("subject", problem.subject);
   field("text", problem.text);
+  field("reason", problem.reason, api::json::kOmitEmpty);
   field("advice", problem.advice);
   field("runbook", problem.runbook);
   if (field.reading()) problem.blocks_restarts = true;

@@ -165,8 +165,11 @@ void LinkConnection::shake_hands() {
   TlsStream& tls = *socket_.tls();
   tls.handshake(error);
   if (!error) return begin();
-  if (error != asio::error::would_block)
-    return close(Ending::kBroken, error == asio::error::eof ? "it ended the TLS handshake" : "TLS: " + error.message());
+  if (error == asio::error::eof) return close(Ending::kBroken, "it ended the TLS handshake");
+  if (error != asio::error::would_block) {
+    const std::string detail = tls.certificate_error();
+    return close(Ending::kBroken, "TLS: " + error.message() + (detail.empty() ? "" : ": " + detail));
+  }
   const auto event = tls.waits_to_write() ? Socket::wait_write : Socket::wait_read;
   socket_.tcp().async_wait(event, [self = shared_from_this()](const error_code& failed) {
     if (self->state_ == State::kClosed) return;

@@ -123,6 +123,8 @@ class LinkCore final : public LinkConnectionOwner {
   void dialled_closed(const Connection& connection);
   void dial_later(Peer& peer, bool refused);
   void come_up(Peer& peer);
+  // An empty `why` removes the peer's entry from LinkStats::failures.
+  void record_failure(const Peer& peer, const std::string& why);
   void attach_incoming(const Connection& connection);
   void incoming_closed(const Connection& connection);
   // Closes all connections of the peer, and tells the handler where it was up.

@@ -14,6 +14,7 @@
 
 #include "model/assert.h"
 #include "model/backoff.h"
+#include "monitoring/connection_fault.h"
 #include "net/link/link_core.h"
 #include "os/random.h"
 
@@ -66,6 +67,7 @@ void LinkCore::set_peers(const std::vector<LinkPeer>& peers) {
     if (stays || !peer.address) continue;
     peer.address.reset();
     lose(peer, "it is no longer a peer");
+    record_failure(peer, {});
   }
   for (const LinkPeer& wanted : peers) {
     if (wanted.node == identity_.id || !wanted.node) continue;
@@ -117,10 +119,18 @@ void LinkCore::come_up(Peer& peer) {
   peer.tls_failed = false;  // the next attempt finds out anew
   peer.up_boot_epoch = identity.boot_epoch;
   peer.backoff.reset();
+  record_failure(peer, {});
   count(stats_.peers_up);
   spdlog::info("link: node {} at {} is connected", peer.node.value, to_string(*peer.address));
   mailbox_->set_session(std::move(session));
   handler_.peer_up(identity);
+}
+
+void LinkCore::record_failure(const Peer& peer, const std::string& why) {
+  stats_.failures.update([&](auto& failures) {
+    failures.erase(peer.node);
+    if (!why.empty() && peer.address) failures.emplace(peer.node, why);
+  });
 }
 
 void LinkCore::dialled_closed(const Connection& connection) {
@@ -133,6 +143,9 @@ void LinkCore::dialled_closed(const Connection& connection) {
   if (peer.session != nullptr) return lose(peer, why);
   const bool refused =
       connection->ending() == Ending::kRefusedByUs || connection->ending() == Ending::kRefusedByPeer;
+  // That a peer also ends the attempt without TLS must not hide why the attempt with TLS failed.
+  const bool is_fallback = peer.tls_failed && tls_.mode == LinkTlsMode::kOptional;
+  if (!is_fallback || !connection->was_connected() || refused) record_failure(peer, why);
   // A node that speaks no TLS, or nothing but TLS, ends the connection before it has said who it is.
   if (connection->was_connected() && !refused) peer.tls_failed = !peer.tls_failed;
   uint64_t held_back = 0;
@@ -140,7 +153,8 @@ void LinkCore::dialled_closed(const Connection& connection) {
     const char* what = connection->ending() == Ending::kRefusedByUs ? "is refused by us"
                        : refused                                    ? "refused"
                                                                     : "cannot be reached";
-    spdlog::log(refused ? spdlog::level::warn : spdlog::level::info, "link: node {} at {} {}: {}",
+    const bool warns = refused || monitoring::is_rejected_certificate(monitoring::classify_connection_error(why));
+    spdlog::log(warns ? spdlog::level::warn : spdlog::level::info, "link: node {} at {} {}: {}",
                 peer.node.value, connection->where(), what, why);
   }
   close_outgoing(peer, why);
@@ -213,6 +227,7 @@ void LinkCore::lose(Peer& peer, const std::string& why) {
   mailbox_->end_session(peer.node);
   dial_later(peer, false);
   count(stats_.peers_lost);
+  record_failure(peer, reason);
   spdlog::warn("link: lost node {}: {}", peer.node.value, reason);
   handler_.peer_lost(peer.node);
   fail_calls(*session, reason);

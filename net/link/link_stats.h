@@ -4,6 +4,11 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <map>
+#include <string>
+
+#include "model/ids.h"
+#include "os/published.h"
 
 namespace stator::net {
 
@@ -26,6 +31,9 @@ struct LinkStats {
   static constexpr uint32_t kUnknownMillis = UINT32_MAX;
   std::atomic<uint32_t> round_trip_ms{kUnknownMillis};
   std::atomic<uint32_t> arrival_ms{kUnknownMillis};  // without the time for which responses waited for this node's own thread
+
+  // For each peer that is dialled and not connected, the reason why its last connection ended or failed.
+  os::Published<std::map<model::NodeId, std::string>> failures;
 };
 
 inline void count(LinkStats::Counter& counter, uint64_t by = 1) { counter.fetch_add(by, std::memory_order_relaxed); }

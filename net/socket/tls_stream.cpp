@@ -56,6 +56,12 @@ model::Result<void, std::string> TlsStream::check_peer(const std::string& author
   return model::Failure(std::string(X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))));
 }
 
+std::string TlsStream::certificate_error() const {
+  const os::MutexLock lock(mutex_);
+  const long result = SSL_get_verify_result(tls_.get());
+  return result == X509_V_OK ? "" : X509_verify_cert_error_string(result);
+}
+
 void TlsStream::take_error(int result, error_code& error) {
   const int kind = SSL_get_error(tls_.get(), result);
   const unsigned long code = ERR_peek_error();

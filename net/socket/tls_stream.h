@@ -40,6 +40,8 @@ class TlsStream {
   // says why not.
   model::Result<void, std::string> check_peer(const std::string& authorities) const;
 
+  // After a failed handshake, returns why this side rejected the other side's certificate, or an empty text if it did not.
+  std::string certificate_error() const;
   // Of a handshake that failed: somebody speaks plain HTTP.
   bool met_http() const { return met_http_; }
 

@@ -11,6 +11,7 @@ EXCEPTIONS = {
     "cli/options/command_help.cpp": "CLI11, whose messages it rewrites",
     "consumers/delivery.cpp": "libcurl, from whose messages it removes a webhook's address",
     "consumers/lambda_event.cpp": "Lambda's emulators",
+    "monitoring/connection_fault.cpp": "the system, OpenSSL, libcurl and the link; it only chooses a reason and advice",
     "server/init/table_loader.cpp": "our readers of data files; it only explains the options that a message mentions",
     "storage/files/error.cpp": "LevelDB",
 }

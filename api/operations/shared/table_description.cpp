@@ -202,6 +202,7 @@ void write_table_description(const Request& request, const TableAnswer& answer, 
   }
   out.key("DeletionProtectionEnabled").boolean(table.deletion_protection);
   write_restore(request, table, answer.wait_reason, out);
+  if (!table.restore && !answer.wait_reason.empty()) out.key("FailureMessage").string("Waiting: " + answer.wait_reason);
   if (!going) write_replicas(table, out);
   if (!going) write_warm(table, table.throughput, table.warm, pending.is_warming(""), detail, out);
   out.end_object();

@@ -1,6 +1,8 @@
 // DescribeTable. Pure.
 #include "api/operations/tables/describe_table.h"
 
+#include <algorithm>
+
 #include "api/operations/tables/index_updates.h"
 #include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/table_description.h"
@@ -37,6 +39,8 @@ Evaluation DescribeTable::evaluate(const TableView& tables, const Request& reque
   }
   TableAnswer answer = describe(tables, *table);
   if (table->restore) answer.wait_reason = find_wait_reason(tables, "restore/" + table->uuid);
+  if (answer.wait_reason.empty() && std::ranges::any_of(table->global_indexes, &model::GlobalIndex::backfilling))
+    answer.wait_reason = find_wait_reason(tables, "index_build/" + table->uuid);
   forget_old_decreases(answer.table, stamp);
   end_old_allocations(answer.table, stamp);
   return Answer(std::move(answer));

@@ -95,7 +95,8 @@ model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, co
     headers.emplace_back(kDatabaseRegionHeader, api::percent_encoded(port.database.region));
   }
   auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);
-  if (!reply) return model::Failure(reply.error() + connection_advice(client.last_fault(), "--data-dir or --admin"));
+  if (!reply)
+    return model::Failure(reply.error() + connection_advice(client.last_fault(), reply.error(), "--data-dir or --admin"));
   if (reply->header("x-amzn-requestid")) {
     endpoint->path = "/";
     const auto right = discover_admin_port(*endpoint, port.trust).port;
@@ -188,7 +189,7 @@ PortDiscovery discover_admin_port(const net::HttpEndpoint& endpoint, const net::
   const auto reply = api.get({}, kDiscoveryTimeout);
   // A server that takes the connection and is slow to answer is still the one that is meant.
   if (api.last_fault() == net::HttpFault::kNoReply) return {kWithHint, model::Failure(reply.error())};
-  if (!reply) return {kUnreachable, model::Failure(reply.error() + connection_advice(api.last_fault()))};
+  if (!reply) return {kUnreachable, model::Failure(reply.error() + connection_advice(api.last_fault(), reply.error()))};
   if (reply->header("location") == net::kConsoleLocation)
     return {kWithoutHint, model::Failure(name + " is an admin port: name it with --admin")};
   const std::string remedy = ": give --admin or --data-dir";

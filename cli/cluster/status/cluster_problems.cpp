@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/server_names.h"
+#include "monitoring/connection_fault.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -55,6 +56,35 @@ std::string majority_advice(const ClusterView& view) {
          (launched ? command("recover") : "`stator cluster recover --from FOLDER,...`") + "\n";
 }
 
+// Only the node's peers know why its link fails. Those of an earlier release do not say, and then its admin port gives a hint.
+Problem unreachable_node(const ClusterView& view, const NodeView& node, const std::string& predicate) {
+  const std::string name = node_subject(node.node.id);
+  Problem problem = make_problem(ProblemKind::kNodeDown, name, name + predicate);
+  if (!node.member && node.state != ProcessState::kUp) return problem;  // the state of a local process is the reason
+  for (const NodeView& peer : view.nodes) {
+    if (!peer.answer || !peer.answer->problems || peer.cut_off) continue;
+    for (Problem reported : *peer.answer->problems) {
+      if (!reported.is(ProblemKind::kNodeDown) || reported.subject != name || reported.reason.empty()) continue;
+      reported.text = problem.text;
+      return reported;
+    }
+  }
+  if (monitoring::classify_connection_error(node.error) != monitoring::ConnectionFault::kOther)
+    explain_connection_error("its admin port", node.error, problem);
+  return problem;
+}
+
+// The node's peers still reach it, so starting or restarting it is no remedy.
+Problem unusable_admin_port(const NodeView& node, const std::string& url) {
+  const std::string name = node_subject(node.node.id);
+  Problem problem = make_problem(ProblemKind::kNodeDown, name, name + " does not answer at " + url);
+  // What follows a semicolon is advice for someone who has named this address.
+  explain_connection_error("it", node.error.substr(0, node.error.find("; ")), problem);
+  if (monitoring::classify_connection_error(node.error) != monitoring::ConnectionFault::kExpiredCertificate)
+    problem.advice = "The other nodes still reach the node. Check the way to its admin port, its --tls-cert and its admin token.";
+  return problem;
+}
+
 void add_process_problems(const ClusterView& view, Problems& problems) {
   if (has_lost_majority(view)) {
     const std::string doubt = view.minority_view ? ", or cut off from here" : "";
@@ -63,12 +93,12 @@ void add_process_problems(const ClusterView& view, Problems& problems) {
   for (const NodeView& one : view.nodes) {
     const std::string name = node_subject(one.node.id);
     if (one.state != ProcessState::kUp) {
-      problems.push_back(
-          make_problem(ProblemKind::kNodeDown, name, name + " is " + (view.minority_view ? "unreachable" : name_of(one.state))));
+      const std::string state = view.minority_view ? "unreachable" : name_of(one.state);
+      problems.push_back(unreachable_node(view, one, " is " + state));
     } else if (one.cut_off && reports_problem(one, ProblemKind::kMajorityLost)) {
-      problems.push_back(make_problem(ProblemKind::kNodeDown, name, name + " does not reach a majority of the cluster"));
+      problems.push_back(unreachable_node(view, one, " does not reach a majority of the cluster"));
     } else if (one.member && !one.answer) {
-      problems.push_back(make_problem(ProblemKind::kNodeDown, name, name + " does not answer at " + one.member->admin));
+      problems.push_back(unusable_admin_port(one, one.member->admin));
     } else if (std::string unmet = unmet_requirements(one); !unmet.empty()) {
       problems.push_back(make_problem(ProblemKind::kNotServing, name, std::move(unmet)));
     } else if ((!one.ready || !one.answer) && !reports_problem(one, ProblemKind::kNoLeader) &&
@@ -183,14 +213,15 @@ std::string local_node_advice(const ClusterView& view) {
 
 std::string advice_lines(const ClusterView& view, const Problems& problems) {
   const auto link = [&](const Problem& problem) { return "          " + runbook_address(view) + "#" + problem.runbook + "\n"; };
-  // Everything else follows from a lost majority.
-  if (const std::string advice = majority_advice(view); !advice.empty())
-    return advice + link(make_problem(ProblemKind::kMajorityLost, {}, {}));
-  std::string text = local_node_advice(view);
-  std::set<std::string> kinds;
+  const std::string majority = majority_advice(view);
+  std::string text =
+      majority.empty() ? local_node_advice(view) : majority + link(make_problem(ProblemKind::kMajorityLost, {}, {}));
+  std::set<std::string> given;
   for (const Problem& problem : problems) {
     if (problem.subject == kEndpointSubject) continue;  // its text has the remedy
-    if (kinds.insert(problem.kind).second) text += "          " + problem.advice + "\n" + link(problem);
+    // Everything follows from a lost majority, except what keeps the nodes apart.
+    if (!majority.empty() && problem.reason.empty() && !problem.is(ProblemKind::kCertificateExpired)) continue;
+    if (given.insert(problem.advice).second) text += "          " + problem.advice + "\n" + link(problem);
   }
   return text;
 }
@@ -232,13 +263,14 @@ std::vector<std::string> problems_of(const ClusterView& view) {
 std::string what_is_missing(const ClusterView& view) {
   const Problems problems = find_problems(view);
   const auto first = std::ranges::find_if(problems, &Problem::blocks_restarts);
-  return first == problems.end() ? std::string() : first->text;
+  return first == problems.end() ? std::string() : first->text_with_reason();
 }
 
 std::string problems_text(const ClusterView& view, const Problems& problems) {
   if (problems.empty()) return "health    ok\n";
   std::string health;
-  for (const Problem& problem : problems) health += (health.empty() ? "health    " : "          ") + problem.text + "\n";
+  for (const Problem& problem : problems)
+    health += (health.empty() ? "health    " : "          ") + problem.text_with_reason() + "\n";
   std::string advice = advice_lines(view, problems);
   if (!advice.empty()) advice.replace(0, 6, "advice");
   return health + advice;

@@ -40,6 +40,7 @@ struct NodeView {
   net::ClusterDocument::Vitals vitals = {};  // as it reports them, or else as a peer does
   bool cut_off = false;                      // it reaches no majority, but another node does
   std::vector<JobView> jobs = {};
+  std::string error = {};  // why the admin port of a `member` gave no usable response
 };
 
 struct ClusterView {

@@ -2,6 +2,7 @@
 #include "cli/cluster/status/job_view.h"
 
 #include "api/json_fields.h"
+#include "cli/server_names.h"
 #include "server/output/columns.h"
 
 namespace stator::cli {
@@ -33,7 +34,10 @@ std::vector<JobView> read_job_views(std::string_view json) {
     if (!rate || state == "waiting" || state == "standby") continue;
     jobs.push_back({number_field(*root, "node").value_or(0), text_field(job, "kind").value_or(""),
                     text_field(job, "table").value_or(""), state, *rate, number_field(job, "remaining_seconds"),
-                    text_field(job, "limited_by")});
+                    text_field(job, "limited_by"), text_field(job, "waits_for")});
+    const auto error = api::json::member(job, "last_error");
+    if (state == "retrying" && !jobs.back().limited_by && error && error->is_object())
+      jobs.back().waits_for = text_field(*error, "message");
   }
   return jobs;
 }
@@ -42,9 +46,10 @@ std::string job_views_text(const std::vector<JobView>& jobs) {
   if (jobs.empty()) return {};
   std::vector<std::vector<std::string>> rows{{"job", "table", "node", "state", "items/s", "remaining", "limited by"}};
   for (const JobView& job : jobs) {
-    rows.push_back({job.kind, job.table, std::to_string(job.node), job.state, std::to_string(job.items_per_second),
+    const std::string state = job.waits_for && job.state == "running" ? "waiting" : job.state;
+    rows.push_back({job.kind, job.table, std::to_string(job.node), state, std::to_string(job.items_per_second),
                     job.remaining_seconds ? job_time_text(*job.remaining_seconds) : "-",
-                    job_limit_text(job.limited_by.value_or("-"))});
+                    job.waits_for.value_or(job_limit_text(job.limited_by.value_or("-")))});
   }
   return "\n" + columns(rows);
 }
@@ -58,6 +63,7 @@ void write_job_views(const std::vector<JobView>& jobs, api::json::Writer& out) {
     out.key("items_per_second").integer(static_cast<int64_t>(job.items_per_second)).key("remaining_seconds");
     job.remaining_seconds ? out.integer(static_cast<int64_t>(*job.remaining_seconds)) : out.null();
     job.limited_by ? out.key("limited_by").string(*job.limited_by) : out.key("limited_by").null();
+    if (job.waits_for) out.key("waits_for").string(*job.waits_for);
     out.end_object();
   }
   out.end_array();

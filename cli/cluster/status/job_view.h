@@ -19,6 +19,7 @@ struct JobView {
   uint64_t items_per_second = 0;
   std::optional<uint64_t> remaining_seconds;
   std::optional<std::string> limited_by;
+  std::optional<std::string> waits_for = {};  // for a job that is being retried, this is its last error
 };
 
 // Returns the unfinished jobs that have a rate in a response to GET /jobs. Nodes of earlier releases report no rates.

@@ -49,6 +49,8 @@ NodeView view_of_member(const MemberView& member, const AdminPort& port, const s
     const auto ready = call_admin_port(port, {"/readyz"}, kRemoteStatusTimeout);
     view.ready = ready && ready->status == 200;
     if (const auto jobs = ask_admin_port(port, {"/jobs", token}, kRemoteStatusTimeout)) view.jobs = read_job_views(*jobs);
+  } else {
+    view.error = answer ? "another server responds there" : answer.error();
   }
   view.state = view.answer || member.connected ? ProcessState::kUp : ProcessState::kDown;
   return view;

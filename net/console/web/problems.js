@@ -71,18 +71,20 @@ export function verdict() {
   return badge(toneOf(all[0]), unhealthy.length ? plural(unhealthy.length, "problem") : plural(all.length, "notice"));
 }
 
-/** The items of the list of problems. Those of one kind share an item and its advice. */
+/** The items of the list of problems. Those with the same advice share an item. */
 export function problemItems() {
   const all = problems();
-  const items = [...new Set(all.map(({ kind }) => kind))].map((kind) => {
-    const ofKind = all.filter((problem) => problem.kind === kind);
-    const { advice, runbook } = ofKind[0];
+  const items = [...new Set(all.map(({ advice }) => advice))].map((advice) => {
+    const alike = all.filter((problem) => problem.advice === advice);
+    const { runbook } = alike[0];
     const link = h("a", { href: `console/runbook.html#${runbook}`, target: "_blank" }, "Runbook");
     const adviceParts = advice.split("`").map((part, at) => (at % 2 ? h("code", {}, addressed(part)) : part));
     return h(
       "li",
-      { class: toneOf(ofKind[0]) },
-      ofKind.map(({ text }) => h("div", {}, h("bdi", {}, text.charAt(0).toUpperCase() + text.slice(1)))),
+      { class: toneOf(alike[0]) },
+      alike.map(({ text, reason }) =>
+        h("div", {}, h("bdi", {}, text.charAt(0).toUpperCase() + text.slice(1) + (reason ? `: ${reason}` : ""))),
+      ),
       h("div", { class: "muted" }, adviceParts, " ", link),
     );
   });

@@ -33,7 +33,8 @@
  *   outdated?: {node: number, condition: string}[]}} Partition
  * @typedef {{name: string, state: string, error?: string, lag_ms: number, pending_writes: number,
  *   tables?: {name: string, lag_ms?: number}[]}} Region
- * @typedef {{kind: string, severity: string, subject: string, text: string, advice: string, runbook: string}} Problem
+ * @typedef {{kind: string, severity: string, subject: string, text: string, advice: string, runbook: string,
+ *   reason?: string}} Problem
  * @typedef {{node: number, metadata: {leader: number | null}, nodes: ClusterNode[], fully_replicated: boolean, ready?: boolean,
  *   has_majority?: boolean, region?: string, regions?: Region[], problems?: Problem[], can_lose?: string, build?: string,
  *   tables: {name: string, status: string, partitions: Partition[]}[], space?: TableSpace[], cluster_id?: string}} Cluster

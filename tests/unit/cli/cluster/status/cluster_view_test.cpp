@@ -167,6 +167,20 @@ TEST(ClusterView, TheViewOfAnIsolatedNodeIsNotTakenForTheClusters) {
   EXPECT_THAT(to_text(combine({}, {isolated, unseen})), testing::AllOf(HasSubstr(" unknown "), HasSubstr("of a minority only")));
 }
 
+TEST(ClusterView, TheReasonForALostMajorityKeepsItsAdvice) {
+  using enum monitoring::ProblemKind;
+  net::ClusterDocument alone;
+  alone.has_majority = false;
+  alone.problems = {make_problem(kNodeDown, "node 2", "node 2 is unreachable")};  // as an earlier release reports it
+  NodeView unseen = view_of(2, ProcessState::kDown, false);
+  unseen.member.emplace();
+  unseen.error = "TLS: certificate verify failed (certificate has expired)";
+  const ClusterView view = combine({}, {view_of(1, kUp, false, net::encode_cluster_document(alone)), unseen});
+  EXPECT_THAT(to_text(view), HasSubstr("node 2 is unreachable: its admin port shows a certificate that has expired\n"));
+  EXPECT_THAT(to_text(view), HasSubstr("Renew the certificate"));
+  EXPECT_THAT(problems_of(view), testing::Contains("node 2 is unreachable"));
+}
+
 TEST(ClusterView, ATerminalShowsEachBuildIfTheyDiffer) {
   ClusterView view = combine("/d", {view_of(1, kUp, true, answer(1, "1", "2")), view_of(2, kUp, true, answer(2, "1", "2"))});
   view.nodes[0].vitals.build = "0.1.0+5.gabcdef0";

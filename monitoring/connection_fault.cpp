@@ -1,0 +1,80 @@
+// The system, OpenSSL and libcurl describe these faults in fixed English words, and libcurl passes on nothing but the words.
+#include "monitoring/connection_fault.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "model/text.h"
+
+namespace stator::monitoring {
+namespace {
+
+struct ConnectionSymptom {
+  std::string_view words;  // in lower case
+  ConnectionFault fault;
+  std::string_view predicate;  // if this is empty, the error itself is the reason
+};
+
+constexpr std::string_view kShowsForeignCertificate = "shows a certificate from another authority";
+constexpr std::string_view kShowsNoCertificate = "ends the TLS handshake without showing a certificate";
+
+// The first match counts, and the last row matches every error.
+constexpr auto kConnectionSymptoms = std::to_array<ConnectionSymptom>({
+    {"certificate has expired", ConnectionFault::kExpiredCertificate, "shows a certificate that has expired"},
+    {"alert certificate expired", ConnectionFault::kExpiredCertificate, "rejects its peer's certificate, which has expired"},
+    {"issuer certificate", ConnectionFault::kForeignCertificate, kShowsForeignCertificate},
+    {"signed certificate", ConnectionFault::kForeignCertificate, kShowsForeignCertificate},
+    {"certificate signature failure", ConnectionFault::kForeignCertificate, kShowsForeignCertificate},
+    {"alert unknown ca", ConnectionFault::kForeignCertificate, "does not trust the authority of its peer's certificate"},
+    {"ended the tls handshake", ConnectionFault::kNoCertificate, kShowsNoCertificate},
+    {"tls: connection reset", ConnectionFault::kNoCertificate, kShowsNoCertificate},
+    {"dns", ConnectionFault::kOther, ""},
+    {"connection refused", ConnectionFault::kRefused, "refuses connections"},
+    {"timed out", ConnectionFault::kSilent, "is silent"},
+    {"heartbeats", ConnectionFault::kSilent, "is silent"},
+    {"is silent", ConnectionFault::kSilent, "is silent"},
+    {"", ConnectionFault::kOther, ""},
+});
+
+const ConnectionSymptom& find_connection_symptom(std::string_view error) {
+  const std::string lower = model::lower_case(error);
+  return *std::ranges::find_if(kConnectionSymptoms, [&](const auto& row) { return lower.find(row.words) != std::string::npos; });
+}
+
+std::string_view connection_fault_advice(ConnectionFault fault) {
+  switch (fault) {
+    case ConnectionFault::kRefused:
+      return "Nothing listens at the node's address. Start the node; if it exits, the end of its log says why.";
+    case ConnectionFault::kSilent:
+      return "Resume the node if it is suspended, or check its machine and the network. If its machine is gone for good, "
+             "decommission it.";
+    case ConnectionFault::kNoCertificate:
+      return "If the node runs without --cluster-tls, restart it with that setting and --cluster-certs. Otherwise read its log.";
+    case ConnectionFault::kExpiredCertificate:
+      return "Renew the certificate; nodes reload it by themselves. Do not restart a node before that: it may be unable to "
+             "connect again.";
+    case ConnectionFault::kForeignCertificate:
+      return "Install this cluster's authority.crt, node.crt and node.key on the node that has other ones. Then restart only "
+             "that node.";
+    case ConnectionFault::kOther:
+      break;
+  }
+  return "Check that the node runs, and check the network. Before you restart it, read the lines with `link:` in the nodes' "
+         "logs.";
+}
+
+}  // namespace
+
+ConnectionFault classify_connection_error(std::string_view error) { return find_connection_symptom(error).fault; }
+
+void explain_connection_error(std::string_view peer, std::string_view error, Problem& problem) {
+  if (error.empty()) return;
+  const ConnectionSymptom& symptom = find_connection_symptom(error);
+  problem.reason = symptom.predicate.empty() ? std::string(error) : std::string(peer).append(" ").append(symptom.predicate);
+  problem.advice = connection_fault_advice(symptom.fault);
+  if (symptom.fault == ConnectionFault::kExpiredCertificate)
+    problem.runbook = make_problem(ProblemKind::kCertificateExpired, {}, {}).runbook;
+}
+
+}  // namespace stator::monitoring

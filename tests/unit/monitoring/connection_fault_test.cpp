@@ -1,0 +1,41 @@
+// The reasons and the advice for the errors that the link and libcurl report.
+#include "monitoring/connection_fault.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <utility>
+
+namespace stator::monitoring {
+namespace {
+
+TEST(ConnectionFault, ErrorsOfTheLinkAndOfLibcurlAreClassified) {
+  using enum ConnectionFault;
+  const std::pair<const char*, ConnectionFault> cases[] = {
+      {"Connection refused", kRefused},
+      {"the handshake timed out", kSilent},
+      {"it does not answer heartbeats", kSilent},
+      {"a:1 gives no answer: timed out", kSilent},
+      {"the DNS lookup timed out", kOther},
+      {"it ended the TLS handshake", kNoCertificate},
+      {"Connection reset by peer", kOther},
+      {"sslv3 alert certificate expired (SSL routines)", kExpiredCertificate},
+      {"TLS: certificate verify failed (SSL certificate problem: certificate has expired)", kExpiredCertificate},
+      {"TLS: certificate verify failed (SSL routines): unable to get local issuer certificate", kForeignCertificate},
+      {"TLS: certificate verify failed (SSL routines): self-signed certificate in certificate chain", kForeignCertificate},
+      {"tlsv1 alert unknown ca (SSL routines)", kForeignCertificate},
+  };
+  for (const auto& [error, fault] : cases) EXPECT_EQ(classify_connection_error(error), fault) << error;
+}
+
+TEST(ConnectionFault, AnUnknownErrorIsItsOwnReason) {
+  Problem problem = make_problem(ProblemKind::kNodeDown, "node 3", "node 3 is unreachable");
+  explain_connection_error("it", "", problem);
+  EXPECT_EQ(problem.text_with_reason(), "node 3 is unreachable");
+  explain_connection_error("it", "No route to host", problem);
+  EXPECT_EQ(problem.text_with_reason(), "node 3 is unreachable: No route to host");
+  EXPECT_THAT(problem.advice, testing::HasSubstr("Before you restart it"));
+}
+
+}  // namespace
+}  // namespace stator::monitoring
