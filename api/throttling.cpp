@@ -21,6 +21,9 @@ constexpr std::string_view kOnDemandText =
     "Throughput exceeds the current capacity of your table or index. DynamoDB is automatically scaling your table or "
     "index so please try again shortly. If exceptions persist, check if you have a hot key: "
     "https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/bp-partition-key-design.html";
+constexpr std::string_view kOnDemandIndexText =
+    "Throughput exceeds the current capacity for one or more global secondary indexes. DynamoDB is automatically "
+    "scaling your index so please try again shortly.";
 constexpr std::string_view kMaxOnDemandText =
     "Throughput exceeds the maximum OnDemandThroughput configured on table or index";
 
@@ -30,7 +33,7 @@ constexpr std::string_view kNoRegion = "arn:aws:dynamodb::";
 
 std::string_view text_of(const ThrottlingCause& cause) {
   if (cause.limit == ThrottledLimit::kMaxOnDemandThroughput) return kMaxOnDemandText;
-  if (cause.on_demand) return kOnDemandText;
+  if (cause.on_demand) return cause.index.empty() ? kOnDemandText : kOnDemandIndexText;
   return cause.index.empty() ? kTableText : kIndexText;
 }
 

@@ -141,6 +141,11 @@ ServiceError ServiceClient::error_of(const model::Result<net::HttpReply, std::st
 }
 
 model::Result<std::string, ServiceError> ServiceClient::call(std::string_view operation, std::string_view body) {
+  return call(operation, body, nullptr);
+}
+
+model::Result<std::string, ServiceError> ServiceClient::call(std::string_view operation, std::string_view body,
+                                                             const std::function<void()>& before_retry) {
   ServerHealth& health = *server_.health;
   const std::string invocation = new_invocation_id();
   const auto timeout = retries_ == Retries::kRejected || retries_ == Retries::kBulk ? kLongCallTimeout : kShortCallTimeout;
@@ -165,6 +170,7 @@ model::Result<std::string, ServiceError> ServiceClient::call(std::string_view op
       if (!health.reached && !awaits_start) return model::Failure(error);
     }
     if (!retries.wait(classify_error(operation, error), error_text(error))) return model::Failure(error);
+    if (before_retry) before_retry();
   }
   return model::Failure(ServiceError{{}, "the request was cancelled"});
 }

@@ -23,6 +23,9 @@ class ServiceClient final : public ClusterApi {
 
   // All attempts have one invocation id, so Stator carries out a write once, and a late attempt undoes no later write.
   model::Result<std::string, ServiceError> call(std::string_view operation, std::string_view body) override;
+  // The same, for a caller that needs longer pauses. `before_retry` may block, and may be null.
+  model::Result<std::string, ServiceError> call(std::string_view operation, std::string_view body,
+                                                const std::function<void()>& before_retry);
   RetryPolicy retry_policy() const override;
   void report_wait(const std::string& reason) override;
   // One request to the current endpoint, whatever its status. The error says why there is no answer.

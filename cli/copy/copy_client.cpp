@@ -28,7 +28,8 @@ model::Result<Server, Message> choose_copy_server(ServiceOptions options, const 
   return server;
 }
 
-model::Result<std::string, api::ServiceError> CopyClient::call(std::string_view operation, std::string_view body) {
+model::Result<std::string, api::ServiceError> CopyClient::call(std::string_view operation, std::string_view body,
+                                                               const std::function<void()>& before_retry) {
   STATOR_ASSERT(side_.writable || is_reading_operation(operation), "a read-only side gets only reads");
   if (operation == "DescribeStream") {
     constexpr std::chrono::milliseconds kInterval{125};  // AWS allows ten calls a second
@@ -36,7 +37,7 @@ model::Result<std::string, api::ServiceError> CopyClient::call(std::string_view 
     os::sleep_for(side_.next_listing_at - std::chrono::steady_clock::now(), stop_);
     side_.next_listing_at = std::chrono::steady_clock::now() + kInterval;
   }
-  auto response = client_.call(operation, body);
+  auto response = client_.call(operation, body, before_retry);
   last_response_bytes_ = response ? response->size() : 0;
   was_denied_ = !response && response.error().type == "AccessDeniedException";
   return response;

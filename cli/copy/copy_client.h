@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -36,7 +37,12 @@ class CopyClient final : public ClusterApi {
       : side_(side), stop_(stop), client_(side.server, Retries::kBulk, stop) {}
 
   // REQUIRES: the operation only reads, or the side is writable.
-  model::Result<std::string, api::ServiceError> call(std::string_view operation, std::string_view body) override;
+  model::Result<std::string, api::ServiceError> call(std::string_view operation, std::string_view body) override {
+    return call(operation, body, nullptr);
+  }
+  // As in ServiceClient.
+  model::Result<std::string, api::ServiceError> call(std::string_view operation, std::string_view body,
+                                                     const std::function<void()>& before_retry);
   RetryPolicy retry_policy() const override { return client_.retry_policy(); }
 
   // These name the side.

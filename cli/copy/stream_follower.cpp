@@ -73,6 +73,25 @@ std::optional<api::StreamPlace> find_shard_end(CopyClient& source, const std::st
   return end ? std::optional(end->place) : std::nullopt;
 }
 
+// Makes the calls of one shard's reader. While it has a pacer, each attempt waits for that.
+struct PacedShardSource final : ClusterApi {
+  explicit PacedShardSource(CopyClient& client) : source(client) {}
+
+  model::Result<std::string, api::ServiceError> call(std::string_view operation, std::string_view body) override {
+    if (pacer == nullptr) return source.call(operation, body);
+    pacer->wait(source.stop());
+    auto response = source.call(operation, body, [this] {
+      pacer->note_refusal();
+      pacer->wait(source.stop());
+    });
+    pacer->note_response();
+    return response;
+  }
+
+  CopyClient& source;
+  ShardPacer* pacer = nullptr;
+};
+
 // While a stream is ENABLING, some partitions do not record their changes yet.
 CopyResult<> await_enabled_stream(CopyClient& source, const std::string& stream_arn) {
   os::Retry retry({consumers::kIdleShardPause, kShardListingInterval}, source.stop(), std::chrono::minutes(5));
@@ -182,6 +201,8 @@ CopyResult<std::vector<std::string>> StreamFollower::begin_round() {
   }
   std::erase_if(shards, [&](const std::string& id) {
     const Polling& polling = polling_.at(id);
+    // A brief turn ends when no shard is due, so its readers wait for the pacers instead.
+    if (!brief_turn_ && polling.pacer.due() > Clock::now()) return true;
     return polling.due > Clock::now() || (brief_turn_ && !polling.closed && polling.short_pages >= kShortPagesPerTurn);
   });
   return shards;
@@ -248,8 +269,8 @@ CopyResult<> StreamFollower::drop_superseded(CopyClient& source, Polling& pollin
   return found;
 }
 
-CopyResult<StreamFollower::Page> StreamFollower::fetch(CopyClient& source, const std::string& id,
-                                                       const ShardProgress& shard) const {
+CopyResult<StreamFollower::Page> StreamFollower::fetch(CopyClient& source, const std::string& id, const ShardProgress& shard,
+                                                       ShardPacer& pacer) const {
   bool gap = false, saw_end = false;
   consumers::ShardReader::Options options;
   options.shard = {id, shard.parent, stream_arn_, shard.first};
@@ -261,11 +282,13 @@ CopyResult<StreamFollower::Page> StreamFollower::fetch(CopyClient& source, const
     return model::Result<void, api::ServiceError>();
   };
   options.polls = true;
-  consumers::ShardReader reader(source, std::move(options));
+  PacedShardSource paced(source);
+  consumers::ShardReader reader(paced, std::move(options));
   Page page{shard};
   os::Retry retry({kBusyShardPause, kShardListingInterval}, source.stop());
   for (int failures = 0;;) {
     const bool had_iterator = !reader.iterator().empty();
+    paced.pacer = had_iterator && !api::decode_iterator(reader.iterator()) ? &pacer : nullptr;
     CopyResult<> added;
     const auto result = reader.read(kFollowedRecordsMax, [&](const api::json::Value& record) {
       if (added) added = add_record(source, record, page);
@@ -296,22 +319,23 @@ CopyResult<StreamFollower::Page> StreamFollower::fetch(CopyClient& source, const
     } else if (!std::exchange(saw_end, false)) {
       page.next.finished = reader.ended();
       page.next.iterator = reader.ended() ? "" : reader.iterator();
+      page.is_full = page.records >= kFollowedRecordsMax || source.last_response_bytes() >= kFollowedFullPageBytes;
+      if (page.is_full && paced.pacer != nullptr) pacer.note_full_page();
       return page;
     }
   }
 }
 
-void StreamFollower::schedule(Polling& polling, const Page& page, size_t response_bytes, uint64_t requested_at_ms) {
+void StreamFollower::schedule(Polling& polling, const Page& page, uint64_t requested_at_ms) {
   const bool empty = page.records == 0;
   polling.empty_pages = empty && !page.repositioned ? polling.empty_pages + 1 : 0;
   const bool was_near = !page.repositioned && requested_at_ms < polling.current_at_ms + kNearShardEndMillis;
-  const bool is_short = page.records < kFollowedRecordsMax && response_bytes < kFollowedFullPageBytes;
-  if (is_short) ++polling.short_pages;
+  if (!page.is_full) ++polling.short_pages;
   const bool seems_idle =
       empty && !polling.closed && !page.next.finished && (was_near || polling.empty_pages >= kEmptyPagesAtShardEnd);
   const bool is_exact = api::decode_iterator(page.next.iterator).has_value();
   if (page.last_change_ms >= polling.horizon_ms) polling.horizon_ms = 0;
-  if (is_exact ? is_short : seems_idle) {
+  if (is_exact ? !page.is_full : seems_idle) {
     polling.current_at_ms = requested_at_ms;
     polling.empty_pages = 0;
     polling.due = Clock::now() + (empty ? consumers::kIdleShardPause : kBusyShardPause);
@@ -335,9 +359,9 @@ CopyResult<StreamFollower::Page> StreamFollower::fetch_to_horizon(CopyClient& so
   std::optional<api::StreamPlace> end;
   for (size_t bytes = 0, empty_pages = 0;;) {
     const uint64_t requested_at_ms = os::system_clock_micros() / 1000;
-    auto page = fetch(source, id, joined.next);
+    auto page = fetch(source, id, joined.next, polling.pacer);
     if (!page) return page;
-    schedule(polling, *page, source.last_response_bytes(), requested_at_ms);
+    schedule(polling, *page, requested_at_ms);
     if (const auto next = api::decode_iterator(page->next.iterator); next && polling.horizon_ms != 0) {
       if (!end) end = find_shard_end(source, stream_arn_, id);
       if (end && next->place >= *end) polling.horizon_ms = 0;
@@ -351,8 +375,8 @@ CopyResult<StreamFollower::Page> StreamFollower::fetch_to_horizon(CopyClient& so
     joined.records += page->records;
     joined.last_change_ms = std::max(joined.last_change_ms, page->last_change_ms);
     if (polling.horizon_ms == 0 || joined.changes.empty()) return joined;
-    // A busy shard whose timestamps stay behind would otherwise be polled without a pause until the limit of bytes.
-    joined.drained = empty_pages >= kShortPagesPerTurn || polling.current_at_ms > begun_at_ms + kNearShardEndMillis;
+    // A busy shard whose timestamps stay behind would otherwise hold back its changes until the limit of bytes.
+    joined.drained = empty_pages >= kShortPagesPerTurn || (!page->is_full && requested_at_ms > begun_at_ms + kNearShardEndMillis);
     if (joined.drained || joined.next.finished || bytes >= kJoinedPagesBytesMax) return joined;
   }
 }
@@ -402,6 +426,7 @@ CopyResult<> StreamFollower::look_ahead(CopyClient& source, const std::function<
     std::optional<api::StreamPlace> end;
     uint32_t empty_pages = 0;  // in a row
     bool is_current = false;
+    ShardPacer pacer;
   };
   std::map<std::string, Reading> readings;
   bool wanted = true;
@@ -415,10 +440,10 @@ CopyResult<> StreamFollower::look_ahead(CopyClient& source, const std::function<
     if (due.empty() && !os::sleep_for(kBusyShardPause, source.stop())) return model::Failure("cancelled");
     for (const std::string& id : due) {
       ShardProgress& shard = progress_.lineage.shards.at(id);
-      auto page = fetch(source, id, shard);
+      Reading& reading = readings[id];
+      auto page = fetch(source, id, shard, reading.pacer);
       if (!page) return model::Failure(page.error());
       if (!wanted) return {};
-      Reading& reading = readings[id];
       reading.empty_pages = page->records == 0 ? reading.empty_pages + 1 : 0;
       const auto next = api::decode_iterator(page->next.iterator);
       if (next && !reading.end) reading.end = find_shard_end(source, stream_arn_, id);

@@ -15,6 +15,7 @@
 
 #include "cli/copy/copied_table.h"
 #include "cli/copy/item_pages.h"
+#include "cli/copy/shard_pacer.h"
 
 namespace stator::cli {
 
@@ -53,6 +54,7 @@ class StreamFollower {
     uint32_t short_pages = 0;                 // in this turn
     uint64_t skipped_at_ms = 0;               // when it last left out a superseded record
     bool closed = false;
+    ShardPacer pacer = {};
   };
   struct Listing {
     std::vector<consumers::ListedShard> shards;
@@ -64,7 +66,8 @@ class StreamFollower {
     uint64_t records = 0;
     uint64_t last_change_ms = 0;
     bool repositioned = false;  // it was read with a new iterator
-    bool drained = false;       // the shard seemed to have no more records
+    bool is_full = false;
+    bool drained = false;  // the shard seemed to have no more records
   };
 
   CopyResult<Listing> list_shards();
@@ -72,9 +75,9 @@ class StreamFollower {
   CopyResult<> drop_superseded(CopyClient& source, Polling& polling, Page& page);
   CopyResult<Page> fetch_to_horizon(CopyClient& source, const std::string& id, Polling& polling) const;
   CopyResult<> check_history(CopyClient& source, const std::string& id) const;
-  CopyResult<Page> fetch(CopyClient& source, const std::string& id, const ShardProgress& shard) const;
+  CopyResult<Page> fetch(CopyClient& source, const std::string& id, const ShardProgress& shard, ShardPacer& pacer) const;
   CopyResult<> add_record(const CopyClient& source, const api::json::Value& record, Page& page) const;
-  static void schedule(Polling& polling, const Page& page, size_t response_bytes, uint64_t requested_at_ms);
+  static void schedule(Polling& polling, const Page& page, uint64_t requested_at_ms);
 
   const CopiedTable& table_;
   const std::string stream_arn_;

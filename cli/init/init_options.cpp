@@ -11,7 +11,7 @@ model::Result<InitCommand, Message> read_init_command(const std::vector<std::str
   InitCommand command;
   InitConfig& config = command.config;
   std::vector<std::string> paths;
-  std::string parameters, functions, text_columns;
+  std::string parameters, functions, text_columns, dates, decimal;
   CLI::App app{"Apply a project's tables, items and triggers to a running server; nothing is deleted"};
   app.name(std::string(program) + " init");
   app.add_option("path", paths, "A project's folder, or a file that defines tables [.]");
@@ -23,6 +23,8 @@ model::Result<InitCommand, Message> read_init_command(const std::vector<std::str
   app.add_option("--init-stage", config.stage, "Stage of Serverless or the CDK, or environment of samconfig")
       ->envname("STATOR_INIT_STAGE");
   add_setting_option(app, *find_setting("init-text"), text_columns)->envname("STATOR_INIT_TEXT");
+  add_setting_option(app, *find_setting("init-dates"), dates)->envname("STATOR_INIT_DATES");
+  add_setting_option(app, *find_setting("init-decimal"), decimal)->envname("STATOR_INIT_DECIMAL");
   add_output_option(app, command.json);
   add_service_options(app, command.service);
   app.footer(
@@ -32,6 +34,10 @@ model::Result<InitCommand, Message> read_init_command(const std::vector<std::str
   if (const SettingError wrong = set_init_parameters(config, parameters); !wrong.empty()) return usage_error("init: " + wrong);
   if (const SettingError wrong = set_init_functions(config, functions); !wrong.empty())
     return usage_error("init: --init-function: " + wrong);
+  if (const SettingError wrong = set_init_dates(config, dates); !wrong.empty())
+    return usage_error("init: --init-dates: " + wrong);
+  if (const SettingError wrong = set_init_decimal(config, decimal); !wrong.empty())
+    return usage_error("init: --init-decimal: " + wrong);
   set_init_text_columns(config, text_columns);
   config.path = paths.empty() ? "." : model::joined(paths, "\n");
   return command;

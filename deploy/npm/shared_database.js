@@ -16,7 +16,7 @@ class SharedDatabase {
    */
   constructor(server, key, region) {
     /** @type {Record<string, string>} */
-    this.adminHeaders = region ? { "x-stator-region": region } : {};
+    this.adminHeaders = region ? { "x-stator-region": encodeURIComponent(region) } : {};
     this.#server = server.replace(/\/+$/, "");
     this.#url = `${this.#server}/databases/${key}`;
   }

@@ -15,7 +15,6 @@
 namespace stator::net {
 namespace {
 
-constexpr std::string_view kUnsignedRequestRegion = "us-east-1";
 constexpr size_t kDirectBodyBytesMin = 2048;      // a shortcut gains little on smaller bodies
 constexpr size_t kParserKeptBytes = 1024 * 1024;  // a parser that read more is replaced
 
@@ -44,7 +43,7 @@ std::string_view BodyParser::region_of(const HttpRequest& request) const {
     return restoring;
   const std::string_view region = options_.regions ? std::string_view(options_.regions->region())
                                                    : credential_scope(request.header("authorization").value_or("")).region;
-  return region.empty() ? kUnsignedRequestRegion : region;
+  return region.empty() ? std::string_view(options_.default_region) : region;
 }
 
 // Replaces a packed body by what it holds. What is broken is a 500 at the service, and so is an encoding that it does not know

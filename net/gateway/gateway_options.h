@@ -53,6 +53,9 @@ struct GatewayOptions {
   // The status of a GET that is a readiness check, which takes the place of `healthy`. Empty: none is. Any thread.
   std::function<std::optional<uint16_t>(const HttpRequest&)> probe = {};
 
+  // ARNs name it if a request's signature names no region that can be read.
+  std::string default_region = "us-east-1";
+
   // Each io thread has a side thread. Exchange::worker() is below this number.
   size_t threads() const { return 2 * workers; }
 };

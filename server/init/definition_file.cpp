@@ -1,6 +1,8 @@
 // The content decides, since templates have all sorts of names.
 #include "server/init/definition_file.h"
 
+#include <algorithm>
+
 #include "server/init/sam_config.h"
 #include "server/init/serverless_service.h"
 #include "server/init/stack_tables.h"
@@ -19,6 +21,11 @@ std::optional<TableDefinitions> read_definition_file(const std::string& path, co
     return read_stack_tables(document, stack, context);
   }
   if (is_terraform_json(document)) return read_terraform_tables(document, context);
+  const auto is_plan = [](const TemplateNode& one) { return is_terraform_json(one) && one["planned_values"].is_map(); };
+  if (document.is_list() && std::ranges::any_of(document.elements, is_plan)) {
+    context.warn(document.place, kSeveralTerraformPlans);
+    return std::vector<TableDefinition>();
+  }
   if (lists_tables(document)) return read_listed_tables(document, context);
   if (!is_serverless_service(document)) return std::nullopt;
   return read_serverless_tables(document, environment, context);

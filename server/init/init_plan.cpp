@@ -331,7 +331,7 @@ class InitPlanner {
         (source.is_supplement ? supplementary_names_ : all_names_).add(table, plan_.tables.size(), source.is_terraform);
         auto& by_folder = source.is_supplement ? supplementary_names_in_folder_ : names_in_folder_;
         by_folder[InitPath(source.file).parent_path()].add(table, plan_.tables.size(), source.is_terraform);
-        InitTable& planned = plan_.tables.emplace_back(InitTable{std::move(table), {}, config_.text_columns});
+        InitTable& planned = plan_.tables.emplace_back(InitTable{std::move(table), {}, config_.text_columns, config_.spelling});
         if (planned.definition.has_own_items) planned.data_files.push_back(source.file);
       }
     }
@@ -425,7 +425,9 @@ class InitPlanner {
         !names_in_folder_[file.parent_path()].aliases.contains(name)) {
       plan_.inputs.add(file);
       DataFileRemarks remarks;
-      if (const auto checked = check_data_files({planned.definition, {file.string()}, planned.text_columns}, remarks); !checked)
+      if (const auto checked =
+              check_data_files({planned.definition, {file.string()}, planned.text_columns, planned.spelling}, remarks);
+          !checked)
         return warn(checked.error() + "; the file is not loaded into " + planned.definition.name);
     }
     planned.data_files.push_back(file.string());

@@ -16,6 +16,7 @@ struct InitTable {
   TableDefinition definition;
   std::vector<std::string> data_files;
   std::vector<std::string> text_columns = {};  // in those of its CSV files that have them
+  imports::SpellingOptions spelling = {};
 };
 
 struct InitPlan {

@@ -141,7 +141,12 @@ class StackReader {
                     name + " is not created, since the condition " + imports::excerpt(condition.text) + " is false");
       return {};
     }
-    auto table = read_table(id, resource);
+    TemplateNode properties = functions_.value_of(resource["Properties"]);
+    if (!properties["GlobalTableSourceArn"].is_null() && properties["KeySchema"].is_null()) {
+      context_.warn(resource.place, name + " is skipped, since it is a replica that takes its keys from GlobalTableSourceArn");
+      return {};
+    }
+    auto table = read_table(id, resource, std::move(properties));
     if (!table) return model::Failure(table.error());
     positions_[id] = tables.size();
     tables.push_back(std::move(*table));
@@ -177,7 +182,8 @@ class StackReader {
     return StackReader(nested, settings, context_, depth_ + 1).read(tables);
   }
 
-  model::Result<TableDefinition, std::string> read_table(const std::string& id, const TemplateNode& resource) {
+  model::Result<TableDefinition, std::string> read_table(const std::string& id, const TemplateNode& resource,
+                                                         TemplateNode properties) {
     for (size_t i = 0; i < resource.names.size(); ++i) {
       if (!is_among(resource.names[i], {"Type", "Properties", "Condition", "DependsOn", "Metadata", "DeletionPolicy",
                                         "UpdatePolicy", "UpdateReplacePolicy", "CreationPolicy", "Connectors", "IgnoreGlobals"}))
@@ -185,7 +191,6 @@ class StackReader {
                       imports::excerpt(resource.names[i]) + " is ignored, since it is outside Properties");
     }
     const std::string& type = resource["Type"].text;
-    TemplateNode properties = functions_.value_of(resource["Properties"]);
     if (properties.is_null()) properties.kind = TemplateNode::Kind::kMap;
     if (!properties.is_map()) return define_table(std::move(properties), resource.place, context_);
     const bool is_unnamed = properties["TableName"].is_null();

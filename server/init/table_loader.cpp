@@ -67,13 +67,20 @@ using NoteTaker = std::function<void(spdlog::level::level_enum, const std::strin
 
 void log_load_note(spdlog::level::level_enum level, const std::string& note) { spdlog::log(level, "init: {}", printable(note)); }
 
-// The readers of data files suggest options that a server does not have.
-std::string data_file_error(const std::string& file, const imports::Problem& problem) {
-  const bool names_option = problem.text.find(" --") != std::string::npos;
-  const bool names_text = problem.text.find(" --text ") != std::string::npos;
+// The readers of data files suggest the options of `stator import`. A server has three of them under other names.
+std::string with_init_options(std::string text) {
+  for (const std::string_view option : {" --text", " --dates", " --decimal"}) {
+    for (size_t at = text.find(option); at != text.npos; at = text.find(option, at)) text.replace(at, 3, " --init-");
+  }
+  return text;
+}
+
+std::string data_file_error(const std::string& file, imports::Problem problem) {
+  problem.text = with_init_options(std::move(problem.text));
+  const size_t option = problem.text.find(" --");
+  const bool is_foreign = option != std::string::npos && option != problem.text.find(" --init-");
   return located(file, problem) +
-         (names_option ? " (options of `stator import`, which can load this file in place of --init)" : "") +
-         (names_text ? std::string(".") + kTextColumnAdvice : "");
+         (is_foreign ? " (options of `stator import`, which can load this file in place of --init)" : "");
 }
 
 imports::Result<archive::ImportFile> open_data_file(const std::string& file) {
@@ -118,6 +125,9 @@ class BatchReader {
     for (const std::string& file : files) {
       const auto count = read_file(file, take);
       if (!count) return model::Failure(data_file_error(file, count.error()));
+      // A model of NoSQL Workbench is a data file even of those of its tables that have no items.
+      if (*count == 0 && !planned_.definition.origin.starts_with(file + ":"))
+        note_(spdlog::level::warn, file + ": the file has no items for the table " + planned_.definition.name);
       counts.push_back(*count);
     }
     if (const std::string text = repeated_.note(); !text.empty())
@@ -150,6 +160,7 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
   options.keys = description_.keys;
   options.index_keys = description_.index_keys;
   options.table = planned_.definition.name;
+  options.spelling = planned_.spelling;
   options.text_columns = columns_among(planned_.text_columns, content->text, file, description_);
   auto source = imports::open_items(content->text, format_of_data_file(content->text, file), options);
   if (!source) return model::Failure(source.error());
@@ -175,7 +186,7 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
                                    " expired, and will be deleted in about a second; the fault hold-expiry prevents that");
   imports::ReadSummary summary = (*source)->summary();
   if (!summary.notes.empty() && summary.notes.back().starts_with("Column ")) summary.notes.back() += kTextColumnAdvice;
-  for (const std::string& text : summary.notes) note_(spdlog::level::info, file + ": " + text);
+  for (const std::string& text : summary.notes) note_(spdlog::level::info, file + ": " + with_init_options(text));
   if (summary.has_next_page) ++files_with_next_page_;
   for (const auto& [reason, rows] : summary.skipped)
     note_(spdlog::level::info, fmt::format("{}: skipped rows: {} {}", file, rows, reason));

@@ -27,9 +27,11 @@ class TerraformCondenser {
       return name == "terraform_version" || name == "errored" ? keep() : drop();
     });
     reader_.skip_space();
+    has_second_document_ = is_read && reader_.peek() == '{';
     return is_read && reader_.at_end() && !reader_.bad_word();
   }
 
+  bool has_second_document() const { return has_second_document_; }
   bool has(const std::string& field) const { return fields_.contains(field); }
   size_t field_count() const { return fields_.size(); }
   uint64_t line() const { return reader_.line(); }
@@ -100,6 +102,7 @@ class TerraformCondenser {
   const std::string_view text_;
   imports::NodeReader reader_;
   std::set<std::string> fields_;  // of the document
+  bool has_second_document_ = false;
   std::string condensed_;
   size_t copied_ = 0;  // the text before this position has been dealt with
 };
@@ -129,8 +132,9 @@ imports::Result<std::optional<std::string>> condense_terraform_json(std::string_
   const bool is_json = condenser.read_document();
   if (condenser.has("@module")) return unusable("it is a log, such as that of `plan -json`, which lacks the tables' settings");
   if (!is_json) {
-    return unusable("it is not valid JSON; it may be cut off, or have other output in it",
-                    mentions_terraform_json(text) ? condenser.line() : 0);
+    const uint64_t line = mentions_terraform_json(text) ? condenser.line() : 0;
+    if (condenser.has_second_document()) return imports::problem(line, kSeveralTerraformPlans);
+    return unusable("it is not valid JSON; it may be cut off, or have other output in it", line);
   }
   if (condenser.has("encrypted_data") && condenser.has("encryption_version"))
     return imports::problem(0, "it is encrypted. Decrypt it with `tofu show -json`");

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
@@ -240,6 +241,13 @@ bool lacks_unknown_tags(const TemplateNode& document, const TerraformValue& tabl
           std::ranges::any_of(document["configuration"]["provider_config"].elements, has_default_tags));
 }
 
+// A restored table takes its keys from its source, so only its state has them.
+bool lacks_restored_keys(const TerraformValue& table) {
+  constexpr std::array kSources{"restore_source_name", "restore_source_table_arn", "restore_backup_arn"};
+  const auto is_given = [&](const char* name) { return table[name].is_unknown() || !table.known[name].text.empty(); };
+  return table.known["attribute"].elements.empty() && std::ranges::any_of(kSources, is_given);
+}
+
 // A name is unique only in a region and an account, and a plan can span several. Tables of one name become one.
 class TerraformTableList {
  public:
@@ -295,6 +303,7 @@ TableDefinitions read_terraform_tables(const TemplateNode& document, TemplateCon
     if (change["deposed"].is_null()) unknown[change["address"].text] = change["change"]["after_unknown"];
   }
   TerraformTableList tables(context);
+  bool has_skipped = false;
   for (const TerraformResource& resource : terraform_resources(document)) {
     const std::string& type = resource.header["type"].text;
     if (resource.header["mode"].text != "managed" || !type.starts_with("aws_dynamodb_")) continue;
@@ -307,6 +316,12 @@ TableDefinitions read_terraform_tables(const TemplateNode& document, TemplateCon
       return model::Failure(context.message(resource.header.place, resource.address + remedy));
     }
     const TerraformValue values{resource.values, unknown[resource.address], resource.address};
+    if (lacks_restored_keys(values)) {
+      context.warn(resource.header.place,
+                   resource.address + " is skipped, since it takes its keys from the table that it restores");
+      has_skipped = true;
+      continue;
+    }
     auto table = TerraformTable(values, context).define();
     if (!context.charge(resource.header["name"].cost() + resource.address.size(), resource.header.place))
       return model::Failure(context.message(context.overrun()));
@@ -316,7 +331,7 @@ TableDefinitions read_terraform_tables(const TemplateNode& document, TemplateCon
     table->aliases = names_in_address(resource);
     if (auto added = tables.add(std::move(*table), values); !added) return model::Failure(added.error());
   }
-  if (tables.empty()) context.warn({document.place.file}, kNoTerraformTable);
+  if (tables.empty() && !has_skipped) context.warn({document.place.file}, kNoTerraformTable);
   return tables.take();
 }
 

@@ -7,6 +7,7 @@
 #include <future>
 
 #include "api/percent_encoding.h"
+#include "model/text.h"
 #include "monitoring/log.h"
 #include "net/admin/admin_token.h"
 #include "net/gateway/request_id.h"
@@ -44,18 +45,32 @@ bool is_path_of_commands(std::string_view path) {
   return path == kNodesPath || std::ranges::count(kRelayedAdminPaths, path) != 0;
 }
 
+// Reads "Credential=KEY/DATE/REGION/SERVICE/aws4_request". SDKs sign with any text as the key or the region, even with spaces,
+// commas and slashes, so the date separates the two. The gateway's parser takes what has no such date.
+DatabaseChoice signed_database_choice(std::string_view text) {
+  constexpr std::string_view kMark = "Credential=", kDate = "/00000000/";
+  const size_t mark = text.find(kMark), end = text.rfind("/aws4_request");
+  if (mark < end && end != text.npos) {
+    std::string_view scope = text.substr(0, end).substr(mark + kMark.size());
+    scope = scope.substr(0, scope.rfind('/'));
+    const auto date =
+        std::ranges::find_end(scope, kDate, [](char c, char form) { return form == '0' ? model::is_digit(c) : c == form; });
+    if (!date.empty()) return {{scope.begin(), date.begin()}, {date.end(), scope.end()}};
+  }
+  const net::CredentialScope scope = net::credential_scope(text);
+  return {std::string(scope.access_key), std::string(scope.region)};
+}
+
 // A key in the path comes first, for programs whose access key is fixed.
 DatabaseChoice database_choice_of(const net::HttpRequest& request) {
   const std::string_view target = request.target();
   DatabaseChoice choice{{}, kDatabaseRegionDefault};
   if (const auto authorization = request.header("authorization")) {
-    const net::CredentialScope scope = net::credential_scope(*authorization);
-    if (!scope.access_key.empty()) choice = {std::string(scope.access_key), std::string(scope.region)};
+    if (DatabaseChoice signer = signed_database_choice(*authorization); !signer.key.empty()) choice = std::move(signer);
   } else if (const size_t query = target.find('?'); query != std::string_view::npos) {
     const std::string credential = api::percent_decoded(net::query_parameter(target.substr(query), "X-Amz-Credential"));
-    const std::string as_header = "Credential=" + credential;
-    if (!credential.empty())
-      choice = {credential.substr(0, credential.find('/')), std::string(net::credential_scope(as_header).region)};
+    if (!credential.empty()) choice = signed_database_choice("Credential=" + credential);
+    if (choice.key.empty()) choice.key = credential.substr(0, credential.find('/'));
   }
   if (const auto key = request.header(kDatabaseKeyHeader)) choice.key = api::percent_decoded(*key);
   if (const auto region = request.header(kDatabaseRegionHeader)) choice.region = api::percent_decoded(*region);

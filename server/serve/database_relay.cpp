@@ -9,6 +9,7 @@
 #include "model/text.h"
 #include "net/client/http_transfer.h"
 #include "net/http/admin_hint.h"
+#include "server/output/terminal.h"
 #include "server/remote/database_choice.h"
 
 namespace stator::server {
@@ -88,7 +89,7 @@ std::string with_key_field(const std::string& json, const std::string& key) {
   if (!object) return json;
   std::string text;
   api::json::Writer out(text);
-  out.begin_object().key("key").string(key);
+  out.begin_object().key("key").string(printable(key));
   for (const auto field : api::json::object_of(*object)) out.key(field.key).raw(simdjson::minify(field.value));
   out.end_object();
   return text;

@@ -12,6 +12,7 @@
 #include "cluster/load/partition_limits.h"
 #include "cluster/metadata/cluster_state.h"
 #include "cluster/metadata/state_view.h"
+#include "model/text.h"
 #include "monitoring/log.h"
 #include "os/retry.h"
 #include "os/wall_clock.h"
@@ -78,8 +79,8 @@ bool has_running_transfer(const cluster::ClusterState* state) {
   return found;
 }
 
-client::Connect connect_in_process(net::Dispatcher& node) {
-  return [&node](std::stop_token stop) { return std::make_unique<client::NodeApi>(node, std::move(stop)); };
+client::Connect connect_in_process(net::Dispatcher& node, const std::string& region) {
+  return [&node, region](std::stop_token stop) { return std::make_unique<client::NodeApi>(node, std::move(stop), region); };
 }
 
 }  // namespace
@@ -92,6 +93,7 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
       throttling_(config.throttling),
       stream_retention_micros_(uint64_t{config.stream_retention_s} * 1'000'000),
       node_name_(loading_name(config)),
+      region_(config.database_region),
       init_(config.init),
       trigger_hosts_(config.trigger_hosts),
       plan_(std::move(plan)),
@@ -306,7 +308,7 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
   if (!current) return refusal_reply(409, "Nothing was reset, because " + current.error());
   faults_.clear();
   InitLogger logger([&](const std::string& table) { note_loaded_stream(node, table, stop); });
-  InitTarget target{connect_in_process(node), logger, node_name_, stop};
+  InitTarget target{connect_in_process(node, region_), logger, node_name_, stop};
   const auto delete_unkept_tables = [&] {
     auto deleted = delete_all_tables(target, names_of_tables(is_being_filled));
     if (!deleted) return deleted;
@@ -360,7 +362,7 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
   net::Dispatcher* const node = node_;
   lock.unlock();
   InitLogger logger([&](const std::string& table) { note_loaded_stream(*node, table, stop); });
-  InitTarget target{connect_in_process(*node), logger, node_name_, stop, in_cluster_, init_is_optional_};
+  InitTarget target{connect_in_process(*node, region_), logger, node_name_, stop, in_cluster_, init_is_optional_};
   undo_changes({}, target);
   model::Result<void, std::string> result;
   // A cluster that has lost its majority meanwhile is no reason to exit.
@@ -380,7 +382,8 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
   }
   if (!result && !stop.stop_requested()) {
     lock.lock();
-    failure_ = "init: " + result.error() + "; correct it, or start without --init (in a local cluster, with --reset init)";
+    failure_ = fmt::format("init: {}. Correct this, or start without --init (in a local cluster, with --reset init)",
+                           model::trimmed_end(result.error(), "."));
     lock.unlock();
     if (in_cluster_) ::kill(::getpid(), SIGTERM);
   }

@@ -78,6 +78,7 @@ class TestServices {
   const model::ThrottlingMode throttling_;
   const uint64_t stream_retention_micros_;
   const std::string node_name_;
+  const std::string region_;  // that the triggers of --init name in their events; empty: the default
   const InitConfig init_;
   const std::vector<std::string> trigger_hosts_;
   InitPlan plan_;                 // belongs to the worker once that has started

@@ -97,6 +97,7 @@ struct ServeConfig {
   unsigned databases_max = 0;             // 0: by the memory
   unsigned database_idle_s = 0;           // after which a database is dropped; 0: never
   bool separate_regions = false;
+  std::string database_region;  // set in a database of a server with --separate-regions
   std::map<std::string, std::string> flags;  // the settings of the command line, by name, for the processes of the databases
   bool prints_json = false;               // in place of the banner; by the command line alone, like the next
   bool exits_with_parent = false;

@@ -48,4 +48,18 @@ SettingError set_init_text_columns(InitConfig& config, std::string_view text) {
   return {};
 }
 
+SettingError set_init_dates(InitConfig& config, std::string_view text) {
+  config.spelling.order.reset();
+  if (text == "day-first") config.spelling.order = imports::DateOrder::kDayFirst;
+  if (text == "month-first") config.spelling.order = imports::DateOrder::kMonthFirst;
+  return text.empty() || config.spelling.order ? "" : "give day-first or month-first";
+}
+
+SettingError set_init_decimal(InitConfig& config, std::string_view text) {
+  config.spelling.mark.reset();
+  if (text == "point") config.spelling.mark = imports::DecimalMark::kPoint;
+  if (text == "comma") config.spelling.mark = imports::DecimalMark::kComma;
+  return text.empty() || config.spelling.mark ? "" : "give point or comma";
+}
+
 }  // namespace stator::server

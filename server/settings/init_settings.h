@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/imports/column.h"
 #include "server/settings/setting_texts.h"
 
 namespace stator::server {
@@ -22,6 +23,7 @@ struct InitConfig {
   std::map<std::string, std::string, std::less<>> parameters;
   std::map<std::string, std::string, std::less<>> functions = {};  // their URLs, by name
   std::vector<std::string> text_columns = {};                      // of CSV files
+  imports::SpellingOptions spelling = {};                          // likewise
 };
 
 // `text`: NAME=VALUE pairs, separated by commas or line ends. A comma that no NAME= follows is part of the value.
@@ -30,5 +32,8 @@ SettingError set_init_parameters(InitConfig& config, std::string_view text);
 SettingError set_init_functions(InitConfig& config, std::string_view text);
 // `text`: names, separated by commas or line ends.
 SettingError set_init_text_columns(InitConfig& config, std::string_view text);
+// These take the words of `stator import --dates` and `--decimal`. With an empty text, each column's values decide.
+SettingError set_init_dates(InitConfig& config, std::string_view text);
+SettingError set_init_decimal(InitConfig& config, std::string_view text);
 
 }  // namespace stator::server

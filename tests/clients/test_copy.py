@@ -294,6 +294,33 @@ def test_throttling_partial_results_and_expired_iterators_lose_nothing(copy):
     assert "Stator-" not in json.dumps(streams.calls + source.calls)
 
 
+def test_another_servers_shard_is_polled_gently_unless_its_pages_are_full(copy):
+    def timed(request, forward):
+        times.append(time.monotonic())
+        return script(request, forward)
+
+    def no_records(request, _):
+        return {"Records": [], "NextShardIterator": request["ShardIterator"]}
+
+    def full_page(request, _):
+        return no_records(request, _) | {"Padding": "x" * 1_000_000}
+
+    def short_page(request, forward):
+        copy.put(numbered(1, version=len(times)))
+        return forward(request)
+
+    refused = [refusing("LimitExceededException"), refusing("ThrottlingException")]
+    times, script = [], in_turn(no_records, no_records, short_page, short_page, *[full_page] * 8, *refused, no_records)
+    copy.proxy("source").handlers["GetRecords"] = timed
+    del copy.environment["STATOR_TEST_SHARD_PAUSE_MS"]
+    copy.follow()
+    copy.wait_for(lambda: len(times) > 15)
+    pauses = [later - earlier for earlier, later in itertools.pairwise(times)]
+    assert min(pauses[:4]) >= 0.25 > min(pauses[4:12])
+    assert pauses[12] >= 0.5 and min(pauses[13:15]) >= 1
+    copy.wait_for(copy.is_equal)
+
+
 def test_an_old_iterator_of_stator_keeps_its_exact_position(copy):
     source = copy.proxy("source", foreign=False)
     source.handlers["GetRecords"] = in_turn(refusing("ExpiredIteratorException"))

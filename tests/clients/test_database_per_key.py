@@ -9,6 +9,7 @@ import pathlib
 import signal
 import subprocess
 import sys
+import urllib.parse
 
 import boto3
 import pytest
@@ -17,6 +18,7 @@ from harness.init_project import Project, stack
 from harness.server import BINARY, dynamodb_client
 from harness.shared_server import shared_server
 from harness.waiting import DEADLINE_S, wait_until
+from harness.webhook import Webhook
 
 pytestmark = pytest.mark.no_round_trip
 SERVE = [str(BINARY), "serve", "--in-memory", "--port=0", "--admin-port=0"]
@@ -126,7 +128,7 @@ def test_regions_can_be_separate_and_are_reset_and_dropped_together(tmp_path):
         assert call(server, "a", "PutItem", regions[0], Item=SONG).status == 200
         assert [call(server, "a", region=region).json()["Count"] for region in regions] == [6, 5]
         assert call(server, "a", "PutItem", regions[1], Item=SONG).status == call(server, "b", "PutItem", Item=SONG).status == 200
-        assert b"limit of 3" in call(server, "a").body and b"region's name" in call(server, "a", region="no_name").body
+        assert b"limit of 3" in call(server, "a").body
         assert command(tmp_path, "fault", "add", "error", key="a", AWS_REGION=regions[1]).returncode == 0
         assert [call(server, "a", region=region).status for region in regions] == [200, 500]
         assert server.request("POST", "/databases/a/reset").json() == {"tables": 1}
@@ -194,12 +196,62 @@ def test_the_admin_port_does_not_serve_the_api():
         assert server.databases() == {}
 
 
-def test_a_region_in_the_header_follows_the_rule_for_signatures():
+def test_any_key_has_its_own_database_by_every_route(tmp_path):
+    keys = ["not used", "not needed", "not", "a,b", "a/b", "a", "a/20260101/b", "held- a", "a\tb", "clé", "k" * 200 + "1", "k" * 200 + "2"]
+    with shared_server() as server:
+        for key in keys:
+            client = boto3.client("dynamodb", "us east", endpoint_url=server.endpoint, aws_access_key_id=key, aws_secret_access_key="any")
+            assert client.scan(TableName="Music")["Count"] == 5, key
+            client.put_item(TableName="Music", Item=SONG)
+            encoded = urllib.parse.quote(key, safe="")
+            presigned = f"/?X-Amz-Credential={encoded}%2F20260101%2Fus-east-1%2Fdynamodb%2Faws4_request"
+            for path in (f"/databases/{encoded}", presigned):
+                headers = {name: value for name, value in raw_http.headers_for("Scan").items() if name != "Authorization"}
+                server.request("POST", path, {"TableName": "Music"}, **headers)
+            assert command(tmp_path, "reset", "--endpoint-url", server.endpoint, key=key).returncode == 0
+            assert client.scan(TableName="Music")["Count"] == 5, key
+            client.put_item(TableName="Music", Item=SONG)
+        assert call(server, "\xe9").status == 200  # some SDKs send Latin-1
+        assert len(server.databases()) == len(keys) + 1 and "not used" in server.databases()
+
+
+def test_any_region_has_its_own_database():
+    regions = ["us-east-1", "US_EAST_1", "us east", "a/b", "c/b", "a,b", "", "a" * 200]
     with shared_server("--separate-regions") as server:
-        for region in ("US_x!", "a/b", "a,b", "a" * 33):
-            assert b"region's name" in server.request("GET", "/databases/a/faults", **{"x-stator-region": region}).body
-        assert server.request("GET", "/databases/a/faults", **{"x-stator-region": "US-1"}).status == 200
-        assert server.regions("a") == ["US-1"]
+        for region in regions:
+            assert call(server, "a", region=region).json()["Count"] == 5, region
+            assert call(server, "a", "PutItem", region, Item=SONG).status == 200
+            assert server.request("GET", "/databases/a/faults", **{"x-stator-region": urllib.parse.quote(region)}).status == 200
+        assert server.regions("a") == sorted(regions)
+        assert b"control characters" in server.request("GET", "/databases/a/faults", **{"x-stator-region": "%0a"}).body
+        assert server.request("POST", "/databases/a/reset").status == 200
+        assert {call(server, "a", region=region).json()["Count"] for region in regions} == {5}
+
+
+def test_events_name_the_region_of_their_database(tmp_path):
+    event = "{Type: DynamoDB, Properties: {Stream: !GetAtt Orders.StreamArn, StartingPosition: LATEST}}"
+    mailer = f"  Mailer: {{Type: 'AWS::Serverless::Function', Properties: {{Events: {{E: {event}}}}}}}"
+    table = "TableName: !Sub 'in-${AWS::Region}', StreamSpecification: {StreamViewType: NEW_IMAGE}"
+    Project(tmp_path).write({"template.yaml": stack(table, mailer)})
+    with (
+        contextlib.closing(Webhook()) as hook,
+        shared_server("--separate-regions", "--init-function", f"Mailer={hook.url}", init=tmp_path) as server,
+    ):
+
+        def check(key, region, named):
+            hook.events.clear()
+            assert call(server, key, "PutItem", region, TableName="in-us-east-1", Item={"id": {"S": "a"}}).status == 200
+            arn = call(server, key, "DescribeTable", region, TableName="in-us-east-1").json()["Table"]["LatestStreamArn"]
+            wait_until(lambda: hook.events, "the function is called")
+            record = hook.events[0][2][0]
+            assert (record["awsRegion"], record["eventSourceARN"], arn.split(":")[3]) == (named, arn, named)
+
+        check("a", "eu-west-1", "eu-west-1")
+        check("not used", "eu-west-1", "eu-west-1")
+        check("b", "US_EAST_1", "US_EAST_1")
+        check("c", "a:b", "us-east-1")
+        assert server.request("POST", "/databases/a/reset").status == 200
+        check("a", "eu-west-1", "eu-west-1")
 
 
 def test_databases_get_the_settings_without_a_warning(tmp_path):
@@ -246,7 +298,7 @@ def test_only_the_routes_of_tests_are_open():
         assert server.request("GET", "/?X-Amz-Credential=a", Origin="http://example.com").status == 403
         for path in ("/databases/a/access", "/databases/a/reset/../access", "/databasesx/reset", "/databases/a"):
             assert server.request("POST", path).status == 404
-        for key in ("%0a", "%ff", "k" * 129):
+        for key in ("%0a", "%00"):
             assert server.request("POST", f"/databases/{key}/reset").status == 400
         assert server.databases() == {}
         assert raw_http.request(server.admin_port, "GET", "/readyz", None, {}).status == 200

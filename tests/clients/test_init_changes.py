@@ -216,6 +216,20 @@ def test_text_columns_stay_text_in_the_files_that_have_them(stator, own_server, 
     assert (item["zip"], item["n"]) == ({"S": "10115"}, {"N": "1"})
 
 
+def test_dates_and_decimals_are_read_as_the_options_say(stator, own_server, project):
+    project.write({"template.yaml": stack(), "Orders.csv": 'id,placed,total\na,03/04/2024,"1,500"\n'})
+    refusal = stator("serve", "--in-memory", "--port=0", "--admin-port=0", "--init", project.folder, code=1).stderr
+    assert "--init-dates month-first: say which, or --init-text placed to keep it as it is. Correct this, or start" in refusal
+    assert "with --init-decimal comma" in project.error("--init-dates", "day-first")
+    assert "give day-first or month-first" in project.run("--init-dates", "iso", code=2).stderr
+    assert "give point or comma" in project.run("--init-decimal", ",", code=2).stderr
+    for dates, decimal, placed, total in (("day-first", "comma", "2024-04-03", "1.5"), ("month-first", "point", "2024-03-04", "1500")):
+        flags = ["--init-dates", dates, "--init-decimal", decimal]
+        assert project.names(*flags) == ["Orders"]
+        items = own_server(args=["--init", project.folder, *flags]).client().scan(TableName="Orders")["Items"]
+        assert items == [{"id": {"S": "a"}, "placed": {"S": placed}, "total": {"N": total}}]
+
+
 def test_a_refusal_names_the_misspelt_property(project):
     properties = indexes(ByCity="city")
     properties["GlobalSecondaryIndex"] = properties.pop("GlobalSecondaryIndexes")

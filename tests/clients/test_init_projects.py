@@ -25,8 +25,28 @@ def test_the_dry_run_shows_tables_and_items_and_writes_nothing(project):
         "items 2 from Orders.csv",
     ]
     assert sorted(os.listdir(project.folder)) == ["Orders.csv", "template.yaml"]
-    project.write({"Orders.csv": "id,placed\na,03/04/2024\n"})
+    project.write({"Orders.csv": "key,note\na,x\n"})
     assert "options of `stator import`" in project.error()
+
+
+@pytest.mark.parametrize(("name", "content"), [("Orders.csv", ""), ("Orders.csv", "id\n"), ("Orders.jsonl", ""), ("Orders.json", "[]")])
+def test_a_data_file_without_items_loads_with_a_warning(own_server, project, name, content):
+    warning = f"{name}: the file has no items"
+    assert warning in project.write({"template.yaml": stack(), name: content}).run().stderr
+    server = own_server(args=["--init", project.folder])
+    assert server.client().scan(TableName="Orders")["Count"] == 0 and warning in server.log_path.read_text()
+
+
+def test_a_replica_that_derives_from_another_table_is_skipped(project):
+    properties = {"TableName": "orders", "GlobalTableSourceArn": {"Fn::ImportValue": "source"}, "Replicas": [{"Region": "eu-west-1"}]}
+    event = {"Type": "DynamoDB", "Properties": {"Stream": {"Fn::GetAtt": ["Copy", "StreamArn"]}, "StartingPosition": "LATEST"}}
+    resources = {
+        "Copy": {"Type": "AWS::DynamoDB::GlobalTable", "Properties": properties},
+        "Mailer": {"Type": "AWS::Serverless::Function", "Properties": {"Events": {"E": event}}},
+    }
+    assert "GlobalTableSourceArn" in project.write({"replica.json": {"Resources": resources}}).error()
+    assert project.write({"source.yaml": stack("TableName: orders")}).names() == ["orders"]
+    assert "'Copy' is skipped, since it is a replica" in project.warnings
 
 
 @pytest.mark.parametrize(

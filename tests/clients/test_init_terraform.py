@@ -127,6 +127,23 @@ def test_a_file_that_cannot_be_used_is_named(tmp_path, name, content, reason, re
         assert f"infra/{name}" in message and reason in message and remedy in message
 
 
+@pytest.mark.parametrize("form", ["{0}\n{0}\n", "{0}{0}", '{{"format_version":"1.0"}}\n{0}', "[{0},{0}]"])
+def test_a_file_of_several_plans_is_explained(tmp_path, form):
+    project = Project(tmp_path).write({"plan.json": form.format(json.dumps(PLAN))})
+    for path in (".", "plan.json"):
+        assert "it has more than one plan or state: put each into a file of its own" in project.error(path)
+
+
+@pytest.mark.parametrize("source", ["restore_source_name", "restore_source_table_arn", "restore_backup_arn"])
+@pytest.mark.parametrize("is_known", [True, False])
+def test_a_restored_table_is_skipped_until_it_has_keys(tmp_path, source, is_known):
+    restored = resource(EAST, "copy") | {"values": {"name": "copy"} | ({source: "users"} if is_known else {})}
+    change = restored | {"change": {"after_unknown": {"attribute": True, "hash_key": True, source: not is_known}}}
+    project = Project(tmp_path).write({"plan.json": plan_of(resource(WEST, "users"), restored, resource_changes=[change])})
+    assert project.names() == ["users"] and f"{EAST} is skipped, since it takes its keys from" in project.warnings
+    assert project.write({"plan.json": plan_of(resource(EAST, "copy", **{source: "users"}))}).names() == ["copy"]
+
+
 def test_a_plan_that_has_lost_tables_is_an_error(tmp_path):
     project = Project(tmp_path).write({"a.json": PLAN, "b.json": json.dumps(PLAN)[:-30]})
     assert "b.json:1: it is not valid JSON" in project.error()

@@ -4,7 +4,8 @@
 set(FUZZ_TARGETS fuzz_expressions fuzz_item_record fuzz_keys fuzz_link fuzz_number fuzz_raft_messages fuzz_requests fuzz_statements
                  fuzz_csv fuzz_event_pattern fuzz_ion fuzz_manifest fuzz_policy fuzz_schedule fuzz_shard_iterator fuzz_tokens
                  fuzz_region_messages fuzz_lane_messages fuzz_journal_messages fuzz_template fuzz_forwarded_write
-                 fuzz_log_segment fuzz_damaged_store fuzz_http_head fuzz_operation_codecs fuzz_graph_messages fuzz_leveldb_manifest)
+                 fuzz_log_segment fuzz_damaged_store fuzz_http_head fuzz_operation_codecs fuzz_graph_messages fuzz_leveldb_manifest
+                 fuzz_terraform)
 set(fuzz_requests_SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/api/harness.cpp)
 set(fuzz_requests_LIBRARIES stator_api)
 set(fuzz_item_record_LIBRARIES stator_api)
@@ -28,6 +29,7 @@ set(fuzz_schedule_LIBRARIES stator_api)
 set(fuzz_shard_iterator_LIBRARIES stator_api)
 set(fuzz_region_messages_LIBRARIES stator_net)
 set(fuzz_template_LIBRARIES stator_server)
+set(fuzz_terraform_LIBRARIES stator_server)
 set(fuzz_http_head_LIBRARIES stator_net)
 set(fuzz_tokens_LIBRARIES stator_net)
 set(fuzz_link_LIBRARIES stator_net)  # the others need stator_model alone

@@ -32,6 +32,7 @@ class TableCopy:
         self.folder, self.table, self.source, self.target = folder, table, source, target
         self.state_file = folder / "stator-copy.json"
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")} | {"HOME": str(folder)}
+        self.environment["STATOR_TEST_SHARD_PAUSE_MS"] = "1"  # some tests need hundreds of empty pages
         self.process = None
 
     def start(self, *words):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import http.client
 import json
+import urllib.parse
 import uuid
 from typing import TYPE_CHECKING
 
@@ -23,7 +24,7 @@ class SharedDatabase(Server):
         super().__init__(in_memory=True, region=region, credentials=credentials)
         self._server_url = server_url.rstrip("/")
         self._endpoint_url = self._admin_url = f"{self._server_url}/databases/held-{uuid.uuid4()}"
-        self._admin_headers = {"x-stator-region": region}  # for a server with --separate-regions
+        self._admin_headers = {"x-stator-region": urllib.parse.quote(region)}  # for a server with --separate-regions
         self._hold: http.client.HTTPResponse | None = None  # the server drops the database when this connection ends
 
     def start(self) -> Self:

@@ -57,6 +57,8 @@ TEST(Throttling, OnDemandIsAnotherException) {
             R"("TableReadMaxOnDemandThroughputExceeded","resource":"arn:aws:dynamodb:us-east-1:000000000000:table/Music"}]})");
   const Error hot = throttled(cause("", ThrottledAccess::kRead, ThrottledLimit::kKeyRangeThroughput, true), "us-east-1").error;
   EXPECT_NE(hot.message.find("check if you have a hot key"), std::string::npos);
+  const Error index = throttled(cause("idx", ThrottledAccess::kWrite, ThrottledLimit::kKeyRangeThroughput, true), "us-east-1").error;
+  EXPECT_TRUE(index.message.starts_with("Throughput exceeds the current capacity for one or more global secondary indexes."));
   EXPECT_TRUE(is_retriable(most));
   EXPECT_TRUE(is_retriable(hot));
 }
