@@ -8,6 +8,7 @@
 #include <exception>
 
 #include "cli/admin/access_command.h"
+#include "cli/admin/bug_report.h"
 #include "cli/admin/fault_command.h"
 #include "cli/admin/insights.h"
 #include "cli/admin/master_key_command.h"
@@ -157,6 +158,13 @@ int requests_main(const Invocation& call) {
   return command ? show_requests(*command) : print_message(command.error());
 }
 
+int bug_report_main(const Invocation& call) {
+  const auto command = read_bug_report_command(call.arguments, call.program);
+  if (!command) return print_message(command.error());
+  const auto write = [&] { return write_bug_report(*command, full_version()); };
+  return command->json ? run_with_json_report(write) : write();
+}
+
 int space_main(const Invocation& call) {
   const auto command = read_space_command(call.arguments, call.program);
   return command ? run_space(*command) : print_message(command.error());
@@ -207,6 +215,7 @@ constexpr std::array kCommands{
     Command{"Servers", "region", "Pair this region with others, for global tables", region_main},
     Command{"Servers", "space", "Show and limit the disk space of tables", space_main},
     Command{"Servers", "repair", "Make a damaged data folder usable again", repair_main},
+    Command{"Servers", "bug-report", "Collect the state and the logs of all nodes into one archive", bug_report_main},
     Command{"Servers", "fault", "Inject errors and delays, for tests", fault_main},
     Command{"Servers", "reset", "Return to the tables and data of --init, for tests", reset_main},
     Command{"Data", "table", "List, create, change and delete tables", table_main},

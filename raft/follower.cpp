@@ -61,20 +61,21 @@ void Follower::restart_timer(State& state) {
   if (state.reluctant) deadline_ *= kReluctance;
 }
 
-void Follower::step(State& state, Message& message) {
+Violation Follower::step(State& state, Message& message) {
   STATOR_ASSERT(message.term == state.hard.term, "the role sees messages of its term only");
-  if (leader_ && leader_ != message.from) return;  // two leaders in one term: somebody is broken
+  if (leader_ && leader_ != message.from) return Violation::kSecondLeader;
   if (auto* append = std::get_if<Append>(&message.body)) {
-    if (!well_formed(state, *append, message.term)) return;
+    if (!well_formed(state, *append, message.term)) return Violation::kDamagedEntries;
   }
   state.pace.leader_established();
   leader_ = message.from;
   resting_ = false;
   restart_timer(state);
-  if (auto* append = std::get_if<Append>(&message.body)) return on(state, *append);
-  if (auto* heartbeat = std::get_if<Heartbeat>(&message.body)) return on(state, *heartbeat);
-  if (auto* notice = std::get_if<CommitNotice>(&message.body)) return on(state, *notice);
-  if (auto* chunk = std::get_if<SnapshotChunk>(&message.body)) return on(state, *chunk);
+  if (auto* append = std::get_if<Append>(&message.body)) on(state, *append);
+  if (auto* heartbeat = std::get_if<Heartbeat>(&message.body)) on(state, *heartbeat);
+  if (auto* notice = std::get_if<CommitNotice>(&message.body)) on(state, *notice);
+  if (auto* chunk = std::get_if<SnapshotChunk>(&message.body)) on(state, *chunk);
+  return Violation::kNone;
 }
 
 void Follower::on(State& state, Append& append) {

@@ -41,7 +41,7 @@ class Follower {
   void restart_timer(State& state);
 
   // A message of this term from its leader: Append, Heartbeat, CommitNotice or SnapshotChunk.
-  void step(State& state, Message& message);
+  Violation step(State& state, Message& message);
 
   void snapshot_stored(State& state, uint64_t stream, uint64_t offset, uint64_t window_bytes);
   void snapshot_refused(State& state, uint64_t stream);

@@ -54,7 +54,7 @@ class Node::Core {
 
   SoftState soft() const;
   void tick();
-  void step(Message& message);
+  Violation step(Message& message);
   void campaign();
   void persisted(uint64_t persist_id);
   // After anything that may have ended an election or a leadership.
@@ -159,24 +159,36 @@ bool Node::Core::in_lease() {
 // -- messages
 // -------------------------------------------------------------------------------------------------------
 
-void Node::Core::step(Message& message) {
-  if (message.to != state_.config.self || !message.from || message.from == state_.config.self) return;
+Violation Node::Core::step(Message& message) {
+  using enum Violation;
+  if (message.to != state_.config.self || !message.from || message.from == state_.config.self) return kNone;
   // Who speaks has not heard that all rest, or does not rest any more.
   if (Leader* leading = leader(); leading && wakes(message.body, leading->resting(state_))) leading->wake();
-  if (const auto* request = std::get_if<PreVoteRequest>(&message.body))
-    return on_pre_vote_request(message, *request);
+  if (const auto* request = std::get_if<PreVoteRequest>(&message.body)) {
+    on_pre_vote_request(message, *request);
+    return kNone;
+  }
   const auto* vote_request = std::get_if<VoteRequest>(&message.body);
 
-  if (message.term < state_.hard.term) return answer_stale(message);
+  if (message.term < state_.hard.term) {
+    answer_stale(message);
+    return kNone;
+  }
   if (message.term > state_.hard.term && !is_hypothetical(message.body)) {
     // One that was cut off, or removed, does not unseat a leader that a majority hears (dissertation §4.2.3).
-    if (vote_request && !vote_request->transfer && in_lease()) return;
+    if (vote_request && !vote_request->transfer && in_lease()) return kNone;
     become_follower(message.term, from_leader(message.body) ? message.from : ReplicaId());
   }
-  if (vote_request) return on_vote_request(message, *vote_request);
-  if (std::holds_alternative<TimeoutNow>(message.body)) return on_timeout_now(message);
+  if (vote_request) {
+    on_vote_request(message, *vote_request);
+    return kNone;
+  }
+  if (std::holds_alternative<TimeoutNow>(message.body)) {
+    on_timeout_now(message);
+    return kNone;
+  }
   if (from_leader(message.body)) {
-    if (leader()) return;  // a second leader of one term: somebody is broken
+    if (leader()) return kSecondLeader;
     if (candidate()) become_follower(message.term, message.from);
     return follower()->step(state_, message);
   }
@@ -186,6 +198,7 @@ void Node::Core::step(Message& message) {
     leading->step(state_, message);
   }
   settle();
+  return kNone;
 }
 
 // The sender is behind. A leader or a candidate must learn it: with PreVote nobody else will raise its term,
@@ -269,7 +282,7 @@ Node& Node::operator=(Node&&) noexcept = default;
 
 void Node::tick() { core_->tick(); }
 
-void Node::step(Message message) { core_->step(message); }
+Violation Node::step(Message message) { return core_->step(message); }
 
 Result<Index, ProposeError> Node::propose(std::string_view body) {
   if (Leader* leading = core_->leader()) return leading->propose(core_->state(), body);

@@ -33,6 +33,7 @@
 #include "raft/messages.h"
 #include "raft/ready.h"
 #include "raft/status.h"
+#include "raft/violation.h"
 
 namespace stator::raft {
 
@@ -138,8 +139,8 @@ class Node {
   // resends; all else works.
   void tick();
   // A message came in. Wrong receiver, stale term, nonsense: dropped, or answered where that helps the
-  // sender.
-  void step(Message message);
+  // sender. The owner should report a violation.
+  Violation step(Message message);
   // Appends an entry; its index, which commits only if no other leader overwrites it. Sent and persisted from
   // the next Ready, with all others proposed since the last.
   model::Result<Index, ProposeError> propose(std::string_view body);

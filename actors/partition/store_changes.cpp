@@ -19,7 +19,7 @@ constexpr size_t kPageBytes = 512 * 1024;  // of entries, at a time
 
 api::Failure unreadable(const std::string& why) {
   spdlog::error("a stream cannot be read: {}", why);
-  return api::internal_error("Internal server error");
+  return api::internal_error("Internal server error: the stream cannot be read; see the server's log");
 }
 
 std::string_view name_of(cluster::ChangeEvent event) {

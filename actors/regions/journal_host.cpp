@@ -9,6 +9,7 @@
 #include "api/regions/definition_step.h"
 #include "cluster/replica/disk_room.h"
 #include "model/checksum.h"
+#include "monitoring/repeated_error.h"
 #include "net/regions/region_messages.h"
 
 namespace stator::actors {
@@ -106,7 +107,12 @@ void JournalHost::call(const api::JournalRequest& request, Time deadline, net::D
     done(api::Answer(api::StaticAnswer{}));
     os::MutexLock lock(mutex_);
     if (closed_ || !voter_) return;
-    voter_->receive(std::move(*envelope));
+    const uint16_t sender = envelope->address.sender;
+    if (const raft::Violation violation = voter_->receive(std::move(*envelope)); violation != raft::Violation::kNone) {
+      static monitoring::RepeatedError error;
+      error.log("a message is dropped, because a region {} table={} voter={}", raft::describe_violation(violation),
+                request.table_name, sender);
+    }
     return run();
   }
   os::MutexLock lock(mutex_);

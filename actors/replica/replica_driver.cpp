@@ -15,6 +15,7 @@
 #include "actors/replica/turn_pass.h"
 #include "actors/runtime/clock.h"
 #include "cluster/items/item_machine.h"
+#include "monitoring/repeated_error.h"
 #include "storage/items/shared_space.h"
 
 namespace stator::actors {
@@ -353,7 +354,14 @@ void ReplicaDriver::handle(Step& step, uint64_t now) {
   const auto* heartbeat = std::get_if<raft::Heartbeat>(&step.message.body);
   const raft::Index acknowledged = heartbeat && step.message.to == address_.replica ? heartbeat->commit : 0;
   ReplicaRoom* room = services_.room.get();
-  if (!append || !room || room->admit(*append, replica_->node().last_index())) replica_->step(std::move(step.message), now);
+  const bool admitted = !append || !room || room->admit(*append, replica_->node().last_index());
+  const raft::Violation violation = admitted ? replica_->step(std::move(step.message), now) : raft::Violation::kNone;
+  if (violation != raft::Violation::kNone) [[unlikely]] {
+    static monitoring::RepeatedError error;
+    error.log("a message is dropped, because a replica {} partition={} replica={} leader={} term={}",
+              raft::describe_violation(violation), address_.partition.value, from.value, replica_->leader().value,
+              replica_->node().term());
+  }
   if (from != replica_->leader()) return;
   if (acknowledged > replica_->node().last_index()) {
     // After a power loss a start takes a lost end of the log for a torn write. The leader would never send those entries again.

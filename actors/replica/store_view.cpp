@@ -23,7 +23,7 @@ constexpr size_t kEstimatedRowBytesMin = 4096;
 api::Failure unreadable(const storage::ItemStore& items, std::string_view why) {
   spdlog::error("an item cannot be read: {}", why);
   if (items.others_hold_it()) return api::not_leading("The item cannot be read on this node");
-  return api::internal_error("Internal server error");
+  return api::internal_error("Internal server error: an item cannot be read; see the server's log");
 }
 
 api::Failure unreadable(const storage::ItemStore& items, model::RecordError error) {
@@ -67,7 +67,7 @@ api::Result<api::StoredItemPtr> decode_item(std::string_view key, std::string_vi
   auto item = decode(model::RowKind::kItem, key, value);
   if (item.ok()) return std::move(*item);
   spdlog::error("an item cannot be read: {}", model::record_error_text(item.error()));
-  return api::internal_error("Internal server error");
+  return api::internal_error("Internal server error: an item cannot be read; see the server's log");
 }
 
 api::Result<api::StoredItemPtr> StoreView::get(std::string_view key) const { return get(model::RowKind::kItem, key, false); }

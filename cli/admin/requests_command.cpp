@@ -29,6 +29,7 @@ struct ListedRequest {
   std::vector<std::string> cells;
   std::string json;
   std::string details;  // indented lines
+  std::string ids;      // in lower case, one on each line
 };
 
 struct RequestSource {
@@ -62,6 +63,7 @@ ListedRequest read_listed_request(const api::json::Value& record) {
     add(api::json::text_field(field, "name").value_or(""), api::json::text_field(field, "text").value_or(""));
   if (number("injected_us") != 0) add("Delay from `stator fault`", millis("injected_us"));
   if (has_narrow_request_rows()) {
+    if (text("reason") != text("message")) add("Reason", text("reason"));
     if (number("total_us") >= kDividedRequestMicros)
       add("Time", fmt::format("queue {}, forwarding {}, replication {}, disk {}", millis("queue_us"), millis("forwarding_us"),
                               millis("replication_us"), millis("disk_us")));
@@ -69,13 +71,20 @@ ListedRequest read_listed_request(const api::json::Value& record) {
     add("Partition", id("partition") + (id("served_by") == "-" ? "" : " on node " + id("served_by")));
     add("User", text("user"));
     add("Request id", text("id"));
+    add("Invocation id", text("invocation_id"));
+    add("X-Amzn-Trace-Id", text("amzn_trace_id"));
+    add("traceparent", text("traceparent"));
   }
+  std::string ids;
+  for (const char* name : {"id", "invocation_id", "amzn_trace_id", "traceparent"})
+    ids += model::lower_case(api::json::text_field(record, name).value_or("")) + "\n";
   return {number("time_ms"),
           {policy::iso_time(static_cast<int64_t>(number("time_ms") / 1000)), std::to_string(number("node")), text("operation"),
            text("table"), error, millis("total_us"), millis("queue_us"), millis("forwarding_us"), millis("replication_us"),
-           millis("disk_us"), text("user"), text("id"), text("client"), id("partition"), id("served_by")},
+           millis("disk_us"), text("user"), text("id"), text("client"), id("partition"), id("served_by"), text("reason")},
           simdjson::minify(record),
-          std::move(details)};
+          std::move(details),
+          std::move(ids)};
 }
 
 // Appends the node's requests that have not been read yet.
@@ -105,14 +114,16 @@ model::Result<void, std::string> read_new_requests(RequestSource& source, const 
   return {};
 }
 
-// Reports each node once when it stops responding.
-std::vector<ListedRequest> read_requests_of_all(std::vector<RequestSource>& sources, const std::string& token) {
+// Returns the requests that have `id` as a part of an id. Reports each node once when it stops responding.
+std::vector<ListedRequest> read_requests_of_all(std::vector<RequestSource>& sources, const std::string& token,
+                                                const std::string& id) {
   std::vector<ListedRequest> requests;
   for (RequestSource& source : sources) {
     const auto read = read_new_requests(source, token, requests);
     if (!read && !source.failing) print_error((sources.size() > 1 ? "a node's requests are missing: " : "") + read.error());
     source.failing = !read;
   }
+  std::erase_if(requests, [part = model::lower_case(id)](const auto& one) { return one.ids.find(part) == std::string::npos; });
   std::ranges::stable_sort(requests, {}, &ListedRequest::time_ms);
   return requests;
 }
@@ -145,14 +156,15 @@ class RequestTable {
   }
 
  private:
-  std::vector<std::string> headings_{"TIME",  "NODE",       "OPERATION",  "TABLE",       "ERROR",
-                                     "TOTAL", "QUEUE",      "FORWARDING", "REPLICATION", "DISK",
-                                     "USER",  "REQUEST ID", "CLIENT",     "PARTITION",   "SERVED BY"};
+  std::vector<std::string> headings_{"TIME",   "NODE",       "OPERATION",   "TABLE", "ERROR", "TOTAL",
+                                     "QUEUE",  "FORWARDING", "REPLICATION", "DISK",  "USER",  "REQUEST ID",
+                                     "CLIENT", "PARTITION",  "SERVED BY",   "REASON"};
 };
 
-int print_requests_once(const std::vector<ListedRequest>& requests, bool json) {
-  if (!json) {
-    std::fputs(requests.empty() ? "No slow or failed requests.\n" : RequestTable().text(requests).c_str(), stdout);
+int print_requests_once(const std::vector<ListedRequest>& requests, const RequestsCommand& command) {
+  if (!command.json) {
+    const char* none = command.id.empty() ? "No slow or failed requests.\n" : "No recent slow or failed request has this id.\n";
+    std::fputs(requests.empty() ? none : RequestTable().text(requests).c_str(), stdout);
     return 0;
   }
   std::string text;
@@ -172,10 +184,10 @@ int show_requests(const RequestsCommand& command) {
   if (!ports) return print_error(ports.error());
   std::vector<RequestSource> sources;
   for (const AdminPort& port : *ports) sources.push_back({port});
-  std::vector<ListedRequest> requests = read_requests_of_all(sources, admin->token);
+  std::vector<ListedRequest> requests = read_requests_of_all(sources, admin->token, command.id);
   if (std::ranges::all_of(sources, &RequestSource::failing)) return 1;
-  if (!command.follow) return print_requests_once(requests, command.json);
-  for (RequestTable table;; requests = read_requests_of_all(sources, admin->token)) {
+  if (!command.follow) return print_requests_once(requests, command);
+  for (RequestTable table;; requests = read_requests_of_all(sources, admin->token, command.id)) {
     if (command.json) {
       for (const ListedRequest& request : requests) print_json(request.json);
     } else {

@@ -14,6 +14,7 @@ namespace stator::cli {
 struct RequestsCommand {
   bool follow = false;
   bool json = false;
+  std::string id;  // empty: all requests are shown
   AdminFlags admin;
 };
 

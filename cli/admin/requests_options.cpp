@@ -12,6 +12,9 @@ model::Result<RequestsCommand, Message> read_requests_command(const std::vector<
   CLI::App app{"Show recent slow and failed requests, and where they spent their time"};
   app.name(std::string(program) + " requests");
   app.add_flag("-f,--follow", command.follow, "Keep printing new requests; as JSON, one on each line");
+  app.add_option("--id", command.id, "Show only requests whose request id, invocation id or trace header contains this")
+      ->type_name("ID")
+      ->check(refuse_empty_value);
   add_output_option(app, command.json);
   app.footer("Examples:\n  stator requests\n  stator requests --follow --output json");
   add_admin_flags(app, command.admin);

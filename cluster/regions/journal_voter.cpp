@@ -90,24 +90,27 @@ void JournalVoter::set_disk_full(bool full) {
   if (std::exchange(disk_full_, full) != full) node_.set_reluctant(witness_ || full);
 }
 
-void JournalVoter::receive(JournalEnvelope envelope) {
+raft::Violation JournalVoter::receive(JournalEnvelope envelope) {
+  raft::Violation violation = raft::Violation::kNone;
   const uint16_t sender = envelope.address.sender;
-  if (envelope.address.global_id != address_.global_id || envelope.address.base != address_.base) return;
+  if (envelope.address.global_id != address_.global_id || envelope.address.base != address_.base) return violation;
   if (has_lost_entries_ || diverged_ || sender == address_.sender || std::ranges::find(members_, sender) == members_.end())
-    return;
+    return violation;
   applied_by_[sender] = std::max(applied_by_[sender], envelope.applied);
   applied_by_all_ = std::max(applied_by_all_, envelope.applied_by_all);
   for (raft::Message& message : envelope.raft) {
     diverged_ |= contradicts_log(message);
-    if (!diverged_ && accepts(message, sender)) node_.step(std::move(message));
+    if (diverged_ || !accepts(message, sender)) continue;
+    if (const raft::Violation found = node_.step(std::move(message)); found != raft::Violation::kNone) violation = found;
   }
   if (leader() == sender) diverged_ |= !history_.compare(envelope.applied, envelope.history);
-  if (diverged_) return;
+  if (diverged_) return violation;
   for (const JournalEnvelope::Proposal& proposal : envelope.proposals) {
     if (const auto head = decode_journal_entry_head(proposal.entry)) lead_proposal(head->key, proposal.entry, proposal.read_at);
   }
   for (const JournalContext& context : envelope.index_requests) lead_read(sender, context);
   for (const JournalEnvelope::ReadIndex& read : envelope.indexes) index_known(read);
+  return violation;
 }
 
 // A journal has neither snapshots nor entries that change its members.

@@ -63,7 +63,8 @@ class JournalVoter {
   // --- other inputs ---
 
   void tick();
-  void receive(JournalEnvelope envelope);
+  // Returns the last violation among its messages.
+  raft::Violation receive(JournalEnvelope envelope);
   // Proposes the final entry until it is applied.
   void dissolve();
   // While the disk is short of space, the voter accepts no entries and lets another one lead.

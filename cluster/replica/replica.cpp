@@ -143,22 +143,22 @@ model::Result<void, raft::TransferError> Replica::transfer_leadership(model::Rep
   return begun;
 }
 
-void Replica::step(raft::Message message, uint64_t now_micros) {
+raft::Violation Replica::step(raft::Message message, uint64_t now_micros) {
   now_micros_ = now_micros;
-  if (failure_) return;
+  if (failure_) return raft::Violation::kNone;
   // What is acknowledged must be what can be applied: damage is refused while the sender still has the right
   // bytes. A format that is not known is not damage (docs/internals/protocols.md, protocol 6).
   if (const auto* append = std::get_if<raft::Append>(&message.body)) {
     for (const raft::Entry& entry : append->entries) {
-      if (!entry.data) return;
+      if (!entry.data) return raft::Violation::kDamagedEntries;
       auto header = decode_log_header(*entry.data);
       if (header.ok() ? !matches(*header, config_.partition, entry)
                       : header.error() != LogEntryError::kUnknownFormat) {
-        return;
+        return raft::Violation::kDamagedEntries;
       }
     }
   }
-  node_.step(std::move(message));
+  return node_.step(std::move(message));
 }
 
 // Why no command can be taken now; nullopt where one can.

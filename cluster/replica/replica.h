@@ -62,7 +62,7 @@ class Replica {
   void peer_connection_lost(model::ReplicaId peer, uint64_t now_micros);
   // Hands the leadership to `to`. Meanwhile, for an election timeout at most, nothing is served: requests should wait.
   model::Result<void, raft::TransferError> transfer_leadership(model::ReplicaId to, uint64_t now_micros);
-  void step(raft::Message message, uint64_t now_micros);
+  raft::Violation step(raft::Message message, uint64_t now_micros);
   // A client's write, or an operation that may turn out to be one. Answered by an output `answers` with its token.
   void submit(Command command, uint64_t now_micros);
   // A strong read: an output `reads` or `answers` (an error) with the token.

@@ -138,8 +138,8 @@ void DispatchedCalls::finish(const std::shared_ptr<Call>& call, Exchange exchang
     // What the last requests woke is not to wait until a large answer is written.
     if (call->answer_bytes >= kLargeAnswerBytes) flush(call->worker);
     respond_result(*call, std::move(exchange));
-  } catch (const std::exception&) {
-    metrics_.count_exception();
+  } catch (const std::exception& exception) {
+    metrics_.record_exception(exception);
   }
 }
 
@@ -149,8 +149,8 @@ void DispatchedCalls::respond_result(const Call& call, Exchange exchange) {
     exchange.give_back(call.answer_bytes);
     if (!call.result->ok()) return responder_.error(std::move(exchange), call.served, call.result->error(), call.request.get());
     responder_.answer(std::move(exchange), *call.served, *call.request, call.result->value(), call.start);
-  } catch (const std::exception&) {
-    metrics_.count_exception();
+  } catch (const std::exception& exception) {
+    metrics_.record_exception(exception);
   }
 }
 

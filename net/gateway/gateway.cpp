@@ -76,8 +76,8 @@ void Gateway::handle(Exchange exchange) {
       return exchange.move_aside([this](Exchange moved) { handle(std::move(moved)); });
     if (!needs_catching_up(exchange.request())) return route(std::move(exchange));
     catch_up(std::move(exchange), [this](Exchange back) { route(std::move(back)); });
-  } catch (const std::exception&) {
-    metrics_.count_exception();
+  } catch (const std::exception& exception) {
+    metrics_.record_exception(exception);
   }
 }
 
@@ -101,8 +101,8 @@ void Gateway::catch_up(Exchange exchange, UniqueFunction<void(Exchange)> then) {
         const ServedOperation* served = operations_.find(back.request().header("x-amz-target").value_or("")).served;
         // A node that has never had the state says better itself what is missing.
         responder_.error(std::move(back), served, options_.guard->has_published() ? why.error : result.error());
-      } catch (const std::exception&) {
-        metrics_.count_exception();
+      } catch (const std::exception& exception) {
+        metrics_.record_exception(exception);
       }
     });
   };

@@ -6,6 +6,7 @@
 #include "api/throttling.h"
 #include "model/assert.h"
 #include "net/gateway/recent_requests.h"
+#include "net/gateway/request_id.h"
 #include "net/gateway/request_kinds.h"
 #include "net/gateway/request_log.h"
 #include "net/http/source_header.h"
@@ -63,6 +64,9 @@ RequestDetails details_of_call(const AccessGuard* guard, std::string_view body, 
   const bool is_denial = outcome.error == api::error_shape(api::ErrorCode::kAccessDenied).name;
   return read_request_details(body, is_denial ? outcome.message : "", DetailScope::kWithoutData);
 }
+
+// The messages of other errors may quote the request, which those of server errors never do.
+std::string reason_of_status(uint16_t status, std::string_view message) { return std::string(status >= 500 ? message : ""); }
 
 }  // namespace
 
@@ -130,13 +134,16 @@ void GatewayMetrics::record(Exchange& exchange, const CallOutcome& outcome, std:
   if (options_.explains_requests) details = details_of_call(options_.guard, exchange.request().body, outcome);
   if (outcome.request == nullptr) tables = details.table;
   const auto total = std::chrono::duration_cast<std::chrono::microseconds>(outcome.end - trace.start());
-  options_.request_log->add({std::string(id), outcome.operation, std::move(tables), exchange.user(), status, outcome.error,
-                             outcome.failed, total, trace.times(outcome.end), trace.injected_micros(), std::move(details),
-                             std::string(exchange.request().header(kSourceHeader).value_or("")), trace.place()},
-                            outcome.end);
+  const auto header = [&](std::string_view name) { return std::string(exchange.request().header(name).value_or("")); };
+  options_.request_log->add(
+      {std::string(id), outcome.operation, std::move(tables), exchange.user(), status, outcome.error, outcome.failed, total,
+       trace.times(outcome.end), trace.injected_micros(), std::move(details), header(kSourceHeader), trace.place(),
+       reason_of_status(status, outcome.message), std::string(attempt_of(exchange.request()).invocation_id),
+       header("x-amzn-trace-id"), header("traceparent")},
+      outcome.end);
 }
 
-// The request has not been read, so only its error is known.
+// The request has not been read or is gone, so only its error is known.
 void GatewayMetrics::record_refusal(const api::Error& error) {
   count_error(nullptr, error);
   if (options_.request_log == nullptr) return;
@@ -145,9 +152,19 @@ void GatewayMetrics::record_refusal(const api::Error& error) {
   record.status = api::error_shape(error.code).http_status;
   record.error = api::error_shape(error.code).name;
   record.failed = true;
+  record.reason = reason_of_status(record.status, error.message);
   if (options_.explains_requests) record.details.message = error.message;
   if (error.code == api::ErrorCode::kServiceUnavailable) record.times.shed = model::ShedReason::kOverloaded;
   options_.request_log->add(std::move(record), os::WorkClock::now());
+}
+
+void GatewayMetrics::record_exception(const std::exception& exception) noexcept {
+  exceptions_.log("a request failed with an exception: {}", exception.what());
+  try {
+    record_refusal(api::internal_error(std::string("Unexpected failure: ") + exception.what()).error);
+  } catch (const std::exception& second) {
+    exceptions_.log("a failed request cannot be recorded: {}", second.what());
+  }
 }
 
 void GatewayMetrics::count_answer(const ServedOperation& served, const api::Request& request, const api::Answer& answer,

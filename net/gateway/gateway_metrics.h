@@ -3,9 +3,11 @@
 
 #include <array>
 #include <chrono>
+#include <exception>
 #include <span>
 #include <string_view>
 
+#include "monitoring/repeated_error.h"
 #include "net/gateway/served_operations.h"
 #include "net/http/http_server.h"
 
@@ -37,7 +39,7 @@ class GatewayMetrics {
   void count_outcome(const ServedOperation* served, const api::Request* request, monitoring::RequestOutcome outcome,
                      double seconds, std::span<const std::string_view> tables);
   // An exception, mostly for lack of memory, has dropped an exchange, which then responded with status 500.
-  void count_exception() { count_error(nullptr, api::Error{}); }
+  void record_exception(const std::exception& exception) noexcept;
   void count_unread() { metrics_.refused_requests_total.Increment(); }
 
  private:
@@ -50,6 +52,7 @@ class GatewayMetrics {
   monitoring::Metrics& metrics_;
   const monitoring::RequestCounts::OperationId unknown_operation_;
   std::array<prometheus::Counter*, kErrorCodesMax> error_counters_{};  // by ErrorCode
+  monitoring::RepeatedError exceptions_;
 };
 
 }  // namespace stator::net

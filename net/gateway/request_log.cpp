@@ -25,11 +25,22 @@ std::array<std::pair<std::string_view, std::string_view>, 6> texts_of_record(con
            {"cause", model::kShedReasonNames[static_cast<size_t>(record.times.shed)]}}};
 }
 
+std::array<std::pair<std::string_view, std::string_view>, 3> client_ids_of_record(const RequestRecord& record) {
+  return {
+      {{"invocation_id", record.invocation_id}, {"amzn_trace_id", record.amzn_trace_id}, {"traceparent", record.traceparent}}};
+}
+
+// The text is logged between quotes, which it must not end.
+void sanitize_recorded_text(std::string& text) {
+  constexpr size_t kBytesMax = 300;
+  if (text.size() > kBytesMax) text = text.substr(0, kBytesMax) + "...";
+  std::ranges::replace_if(text, [](unsigned char byte) { return byte < ' ' || byte > '~' || byte == '"'; }, '?');
+}
+
 // Clients choose these names, which must not begin another field or line of the log.
 void sanitize_recorded_name(std::string& name) {
-  constexpr size_t kBytesMax = 300;
-  if (name.size() > kBytesMax) name = name.substr(0, kBytesMax) + "...";
-  std::ranges::replace_if(name, [](unsigned char byte) { return byte <= ' ' || byte > '~' || byte == '"'; }, '?');
+  sanitize_recorded_text(name);
+  std::ranges::replace(name, ' ', '?');
 }
 
 void log_request_record(const RequestRecord& record, bool slow) {
@@ -44,6 +55,10 @@ void log_request_record(const RequestRecord& record, bool slow) {
   if (!record.client.empty()) line += " client=" + record.client;
   if (record.place) line += fmt::format(" partition={}", record.place->partition);
   if (record.place && record.place->node != 0) line += fmt::format(" served_by={}", record.place->node);
+  for (const auto& [name, text] : client_ids_of_record(record)) {
+    if (!text.empty()) line += fmt::format(" {}={}", name, text);
+  }
+  if (!record.reason.empty()) line += " reason=\"" + record.reason + '"';
   spdlog::info("{}", line);
 }
 
@@ -65,8 +80,9 @@ void RequestLog::add(RequestRecord record, os::WorkClock::time_point now) {
   const auto busy = record.total - std::chrono::microseconds(record.times.micros_in(model::RequestPhase::kIdle));
   if (!wants(record.failed, busy)) return;
   const bool slow = busy >= slow_;
-  sanitize_recorded_name(record.table);
-  sanitize_recorded_name(record.user);
+  for (std::string* name : {&record.table, &record.user, &record.invocation_id, &record.amzn_trace_id, &record.traceparent})
+    sanitize_recorded_name(*name);
+  sanitize_recorded_text(record.reason);
   tick(now);
   {
     const os::MutexLock lock(mutex_);
@@ -117,6 +133,8 @@ std::string RequestLog::json(uint64_t node, uint64_t since) const {
     out.key("client").string(record.client);
     if (record.place) out.key("partition").integer(static_cast<int64_t>(record.place->partition));
     if (record.place && record.place->node != 0) out.key("served_by").integer(static_cast<int64_t>(record.place->node));
+    for (const auto& [name, value] : client_ids_of_record(record)) out.key(name).string(value);
+    out.key("reason").string(record.reason);
     write_request_details(record.details, out);
     out.end_object();
   }

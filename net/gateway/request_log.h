@@ -1,6 +1,6 @@
 // RequestLog keeps a node's recent slow and failed requests, and writes them to the log at a limited rate. Thread-safe.
 //
-// Error messages quote keys, values and statements, so a record has them only under --dev, and the log never does.
+// The messages of client errors quote keys, values and statements, so a record has them only under --dev, and the log never does.
 #pragma once
 
 #include <array>
@@ -31,6 +31,11 @@ struct RequestRecord {
   RequestDetails details = {};
   std::string client = {};                               // its address
   std::optional<os::RequestPlace> place = std::nullopt;  // of the slowest part
+  std::string reason = {};                               // the message of a status 500 or 503
+  // The ids that the client has sent. All attempts of one call have the same invocation id.
+  std::string invocation_id = {};
+  std::string amzn_trace_id = {};
+  std::string traceparent = {};
 };
 
 class RequestLog {

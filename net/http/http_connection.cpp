@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "model/assert.h"
+#include "monitoring/repeated_error.h"
 #include "net/http/body_memory.h"
 #include "net/http/source_header.h"
 #include "net/socket/input_age.h"
@@ -45,6 +46,8 @@ void or_close(HttpConnection& connection, Step step) {
   try {
     step();
   } catch (const std::bad_alloc&) {
+    static monitoring::RepeatedError error;
+    error.log("a client's connection is closed, because the process is out of memory");
     connection.close();
   }
 }

@@ -37,6 +37,7 @@
 #include "server/serve/client_traffic.h"
 #include "server/serve/console_peers.h"
 #include "server/serve/node_setup.h"
+#include "server/serve/redaction.h"
 #include "server/serve/replace_store.h"
 #include "server/serve/replaced_cluster.h"
 #include "server/serve/requirement_keeper.h"
@@ -244,6 +245,13 @@ class ServerProcess {
     routes.push_back(net::requests_route(request_log_, [this] {
       const actors::Node* node = running_.load();
       return node ? node->id().value : 0;
+    }));
+    // For `stator bug-report`. The log names what each user does, so both are protected as /requests is.
+    routes.push_back(net::get_route("/settings", net::AdminCaller::kKeyReader, [this](const net::HttpRequest&) {
+      return net::admin_json(200, redacted_settings(full_version(), config_.given));
+    }));
+    routes.push_back(net::get_route("/log", net::AdminCaller::kKeyReader, [](const net::HttpRequest&) {
+      return net::admin_text(200, redacted_log(recent_log_lines()));
     }));
     routes.push_back(net::command_route("/access", command));
     std::ranges::move(reloads_.routes(), std::back_inserter(routes));

@@ -9,4 +9,7 @@ namespace stator::server {
 // block_stop_signals().
 void start_logging(const std::string& level);
 
+// The latest lines of that logger, up to 256 KiB. A server cannot read back its stderr, so it keeps them in memory. Any thread.
+std::string recent_log_lines();
+
 }  // namespace stator::server

@@ -297,7 +297,7 @@ constexpr std::array kSettings{
     Setting{"master-key", "STATOR_MASTER_KEY", "SOURCE", "Security",
             "Source of the key that encrypts secrets: file:PATH, env:NAME or command:COMMAND [DATA-DIR/master.key]",
             [](Draft& config, std::string_view text) { return set_master_key(config.security, text); }, kEnforced,
-            {.path = kKeySource, .regions_inherit = true}},
+            {.path = kKeySource, .regions_inherit = true, .may_hold_secret = true}},
     Setting{"encrypt-data", "STATOR_ENCRYPT_DATA", "on|off", "Security",
             "on or off: encrypt the data folder, or decrypt it [as the folder is; off for a new one]",
             [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, model::lower_case(text)); },
@@ -398,10 +398,10 @@ constexpr std::array kSettings{
             set_init, kOwn, {.path = kPlainPath, .accumulates = true}},
     Setting{"init-function", "STATOR_INIT_FUNCTION", "NAME=URL", "Tests", "Where a function on a stream runs; may be repeated",
             [](Draft& config, std::string_view text) { return set_init_functions(config.init, text); }, kOwn,
-            {.accumulates = true}},
+            {.accumulates = true, .may_hold_secret = true}},
     Setting{"init-parameter", "STATOR_INIT_PARAMETER", "NAME=VALUE", "Tests", "Value of a template's parameter; may be repeated",
             [](Draft& config, std::string_view text) { return set_init_parameters(config.init, text); }, kOwn,
-            {.accumulates = true}},
+            {.accumulates = true, .may_hold_secret = true}},
     Setting{"init-stack-name", "STATOR_INIT_STACK_NAME", "NAME", "Tests",
             "Name of the stack; for the CDK, the stack to read [the project's]",
             [](Draft& config, std::string_view text) { return config.init.stack_name = text, Complaint(); }, kOwn},
@@ -452,6 +452,7 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
   for (const Setting& setting : kSettings) {
     const auto value = values.find(setting.name);
     if (value == values.end()) continue;
+    config.given[setting.name] = value->second;
     if (setting.traits.needs_cluster) config.of_a_cluster = setting.name;
     Complaint complaint = check_home_folder(value->second);
     if (complaint.empty()) complaint = setting.set(config, value->second);

@@ -99,6 +99,7 @@ struct ServeConfig {
   bool separate_regions = false;
   std::string database_region;  // set in a database of a server with --separate-regions
   std::map<std::string, std::string> flags;  // the settings of the command line, by name, for the processes of the databases
+  std::map<std::string, std::string> given;  // the same from all sources, each with the value that counts
   bool prints_json = false;               // in place of the banner; by the command line alone, like the next
   bool exits_with_parent = false;
   bool delay_transient_statuses = false;

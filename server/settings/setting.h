@@ -49,6 +49,7 @@ struct SettingTraits {
   bool needs_cluster = false;                  // `stator serve` refuses it without --cluster-addr
   bool regions_inherit = false;                // a region that is added to a folder takes it from the others
   bool accumulates = false;                    // repeated flags add up; otherwise the last one counts
+  bool may_hold_secret = false;                // a bug report leaves its value out
 
   bool is_per_node() const { return scope == SettingScope::kPerNode || scope == SettingScope::kLauncherFlag; }
 };

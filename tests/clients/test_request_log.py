@@ -209,3 +209,52 @@ def test_a_command_that_looks_for_its_table_has_not_failed(own_server, tmp_path)
     of_program = send(server.port, "DescribeTable")
     assert [one["id"] for one in listed(*admin(server)).values() if one["error"] and one["total_us"] < 500_000] in ([of_program], [])
     assert of_program in listed(*admin(server))
+
+
+def test_a_server_error_keeps_its_reason_and_a_client_error_has_none(own_cluster):
+    cluster = own_cluster(env=os.environ | {"STATOR_TEST_REQUEST_TIMEOUT": "2"})
+    table = tables.create(cluster.client())
+    port, put = cluster.ports()[0], {"TableName": table, "Item": {"pk": {"S": SECRET}}}
+    refused = send(port, "PutItem", **put | {"Item": {"pk": {"N": SECRET}}})
+    cluster.kill(2, 3)
+    response = raw_http.call(port, "PutItem", put | {"ConditionExpression": f"attribute_not_exists({SECRET})"})
+    failed, message, where = response.headers["x-amzn-requestid"], response.json()["message"], ["--data-dir", cluster.data_dir]
+    assert response.status >= 500
+    text = commands.run("requests", *where).stdout
+    records = {one["id"]: one for one in json.loads(raw_http.request(cluster.node(1)["admin_port"], "GET", "/requests", None, {}).body)["requests"]}
+    assert (records[failed]["reason"], records[refused]["reason"]) == (message, "") and "message" not in records[failed]
+    assert re.search(f"{failed} .* {re.escape(message)}\n", text)
+    log = cluster.log_path(1).read_text()
+    assert re.search(f'id={failed} .* reason="{re.escape(message)}"\n', log)
+    assert SECRET not in json.dumps(records) + text + log
+
+
+IDS = {
+    "invocation_id": ("amz-sdk-invocation-id", "0b5c2d0e-7a41-4c55-9d1f-52f0c7be13aa"),
+    "amzn_trace_id": ("X-Amzn-Trace-Id", "Root=1-5f84c7a1-0123456789abcdef01234567;Sampled=1"),
+    "traceparent": ("traceparent", "00-77aa00bb11cc22dd33ee44ff55aa66bb-1122334455667788-01"),
+}
+
+
+# The fast parser takes only the path "/".
+@pytest.mark.parametrize("path", ["/", "/other"])
+def test_a_request_is_found_by_each_of_its_ids(own_server, path):
+    server = own_server()
+
+    def scan(headers):
+        response = raw_http.request(server.port, "POST", path, b'{"TableName":"absent"}', raw_http.headers_for("Scan") | headers)
+        return response.headers["x-amzn-requestid"]
+
+    attempts = [scan(dict(IDS.values())) for _ in range(2)]
+    hostile, plain = scan({header: 'a status=200 "b' + "x" * 3000 for header, _ in IDS.values()}), scan({})
+    records, log = listed(*admin(server)), server.log_path.read_text()
+    for field, (_, value) in IDS.items():
+        assert records[attempts[0]][field] == value and f" {field}={value}" in log
+        assert list(listed(*admin(server), "--id", value)) == attempts
+        assert records[hostile][field] == "a?status=200??b" + "x" * 285 + "..."
+        assert records[plain][field] == ""
+    assert " status=200" not in log
+    assert list(listed(*admin(server), "--id", "77AA00BB11CC22DD33EE44FF55AA66BB")) == attempts
+    assert list(listed(*admin(server), "--id", plain)) == [plain]
+    assert commands.run("requests", *admin(server), "--id", "no-such-id").stdout == "No recent slow or failed request has this id.\n"
+    assert commands.run("requests", *admin(server), "--id", "").returncode == 2

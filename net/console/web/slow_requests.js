@@ -8,16 +8,20 @@ import { badge, empty, muted, nodeLink, PagedList } from "./widgets.js";
  * @typedef {{node: number, number: number, time_ms: number, id: string, operation: string, table: string, user: string,
  *   error: string, cause: string, status: number, total_us: number, queue_us: number, forwarding_us: number,
  *   replication_us: number, disk_us: number, injected_us?: number, message?: string,
+ *   reason?: string, invocation_id?: string, amzn_trace_id?: string, traceparent?: string,
  *   client?: string, partition?: number, served_by?: number, fields?: {name: string, text: string}[]}} RequestRecord
  */
 
-/** Only a server with --dev records these. @param {RequestRecord} one */
+/** Only a server with --dev records more than the reason. @param {RequestRecord} one */
 const detailsOf = (one) =>
   [
-    one.message,
+    one.message || one.reason,
     ...(one.fields ?? []).map(({ name, text }) => `${name}: ${text}`),
     one.injected_us ? `Delay from stator fault: ${latency(one.injected_us / 1000)}` : "",
   ].filter(Boolean);
+
+/** @param {RequestRecord} one */
+const idsOf = (one) => [one.id, one.invocation_id, one.amzn_trace_id, one.traceparent];
 
 /** @param {RequestRecord} one */
 const pathOf = (one) =>
@@ -50,7 +54,8 @@ export function slowRequests(signal, table, operation) {
     noun: "requests",
     size: 10,
     headings: ["Time", "Node", "Request", "Error", ">Total", ">Queue", ">Forwarding", ">Replication", ">Disk"],
-    text: (one) => [one.id, one.operation, one.table, one.user, one.error, one.cause, pathOf(one), ...detailsOf(one)].join(" "),
+    text: (one) =>
+      [...idsOf(one), one.operation, one.table, one.user, one.error, one.cause, pathOf(one), ...detailsOf(one)].join(" "),
     cells: cellsOf,
     none: () => empty("No slow or failed requests"),
   });

@@ -52,6 +52,27 @@ TEST(Election, S5_1_AStaleLeaderIsToldTheTerm) {
   EXPECT_EQ(out.messages[0].term, 5u);
 }
 
+TEST(Election, S5_2_ASecondLeaderOfOneTermIsReported) {
+  Lone follower(1, voters({1, 2, 3}));
+  EXPECT_EQ(follower.step(2, 7, Heartbeat{}), Violation::kNone);
+  EXPECT_EQ(follower.step(3, 7, Append{0, 0, 0, {entry(1, 7)}}), Violation::kSecondLeader);
+  EXPECT_EQ(follower->leader(), id(2));
+  EXPECT_EQ(follower->last_index(), 0u);
+  EXPECT_EQ(follower.step(3, 6, Heartbeat{}), Violation::kNone);
+  EXPECT_EQ(follower.step(3, 8, Heartbeat{}), Violation::kNone);
+
+  Lone leading(1, voters({1, 2, 3}));
+  leading.lead({2});
+  EXPECT_EQ(leading.step(3, leading->term(), Heartbeat{}), Violation::kSecondLeader);
+  EXPECT_EQ(leading->role(), Role::kLeader);
+}
+
+TEST(Election, EntriesWithAGapAreReported) {
+  Lone follower(1, voters({1, 2, 3}));
+  EXPECT_EQ(follower.step(2, 7, Append{0, 0, 0, {entry(2, 7)}}), Violation::kDamagedEntries);
+  EXPECT_EQ(follower.step(2, 7, Append{0, 0, 0, {entry(1, 7)}}), Violation::kNone);
+}
+
 TEST(Election, S5_2_StartsAsAFollowerOfNobody) {
   Lone lone(1, voters({1, 2, 3}));
   EXPECT_EQ(lone->role(), Role::kFollower);

@@ -120,8 +120,8 @@ class Lone {
     to_apply_.clear();
     node_.emplace(config_, disk_.restart(tail));
   }
-  void step(uint64_t from, Term term, MessageBody body) {
-    node_->step({id(from), config_.self, term, std::move(body)});
+  Violation step(uint64_t from, Term term, MessageBody body) {
+    return node_->step({id(from), config_.self, term, std::move(body)});
   }
   void ticks(uint32_t count) {
     for (uint32_t i = 0; i < count; ++i) node_->tick();

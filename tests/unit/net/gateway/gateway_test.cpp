@@ -4,12 +4,14 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <spdlog/sinks/ringbuffer_sink.h>
 #include <zlib.h>
 
 #include <future>
 #include <thread>
 
 #include "tests/unit/net/fake_operations.h"
+#include "net/gateway/request_log.h"
 #include "net/http/gzip.h"
 #include "tests/unit/net/raw_client.h"
 
@@ -75,6 +77,22 @@ TEST_F(GatewayTest, AnswersACall) {
   EXPECT_THAT(response.headers.at("x-amzn-requestid"), MatchesRegex("[0-9A-Z]{52}"));
   EXPECT_EQ(response.headers.at("x-amz-crc32"), checksum(response.body));
   EXPECT_FALSE(response.headers.contains("access-control-allow-origin"));
+}
+
+TEST_F(GatewayTest, AnExceptionKeepsItsTextAndIsLoggedOnce) {
+  const auto lines = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(10);
+  const auto usual_logger = spdlog::default_logger();
+  spdlog::set_default_logger(std::make_shared<spdlog::logger>("test", lines));
+  RequestLog log("off", milliseconds(60'000), "1");
+  dispatcher_.before_execute = [] { throw std::runtime_error("the \"pool\" is\nempty"); };
+  GatewayOptions options;
+  options.request_log = &log;
+  start(options);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(post(R"({"Text":"hi"})").status, 500);
+  server_->stop(milliseconds(0));
+  spdlog::set_default_logger(usual_logger);
+  EXPECT_THAT(log.json(1, 0), HasSubstr(R"("reason":"Unexpected failure: the ?pool? is?empty")"));
+  EXPECT_THAT(lines->last_formatted(), testing::ElementsAre(HasSubstr("a request failed with an exception: the \"pool\"")));
 }
 
 TEST_F(GatewayTest, SmallRequestsAreServedWhileALargeOneHoldsItsThread) {
