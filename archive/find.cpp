@@ -444,7 +444,10 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
       chosen.problems.push_back(std::move(why));
     }
   }
-  if (!ambiguous.empty()) return not_found("The archive has several histories under one name: choose with --id" + ambiguous);
+  if (!ambiguous.empty()) {
+    const std::string how = all ? "choose with --id, repeated for each of these tables" : "choose with --id";
+    return not_found("The archive has several histories under one name: " + how + ambiguous);
+  }
   choose_common_moment(histories, histories.size() > 1 ? lag_micros_max(store) : 0, all, chosen);
   if (all) leave_later_expiry_off(chosen);
   return chosen;

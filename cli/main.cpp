@@ -67,7 +67,7 @@ int serve_main(const Invocation& call) {
   if (refusal) return print_error(*refusal);
   if (detaches) return serve_detached(*config, words);
   if (config->exits_with_parent) stop_when_parent_ends();
-  return config->database_per_key ? serve_database_per_key(*config, release()) : serve(*config, release());
+  return config->database_per_key ? serve_database_per_key(*config, release(), full_version()) : serve(*config, release());
 }
 
 int stop_main(const Invocation& call) {

@@ -107,13 +107,6 @@ Evaluation evaluate_end_load(const TableView& tables, const Request& request, mo
   return load_effects(TableChange::Kind::kUpdate, std::move(table), kFinished);
 }
 
-// A key that is disabled still locks the items. One that does not exist here is replaced by the managed key.
-Result<std::string> key_for_load(const TableView& tables, const Request& request, const std::string& stored, model::Stamp now) {
-  auto key = choose_encryption_key(tables, request.region, stored, now);
-  if (!key && !find_encryption_key(tables, stored, now)) return std::string(kManagedKey);
-  return key;
-}
-
 }  // namespace
 
 constinit const RecordOperation kLoadStep("LoadStep", kLoadStepInput, true, read_load_step, evaluate_load_step);
@@ -161,7 +154,8 @@ Evaluation BeginLoad::evaluate(const TableView& tables, const Request& request, 
           .error;
   }
   model::Table table = recreated_table(asked.table, stamp);
-  auto key = key_for_load(tables, request, table.kms_key, stamp);
+  // A key that is disabled still locks the items.
+  auto key = choose_encryption_key(tables, request.region, key_after_move(tables, table.kms_key, stamp), stamp);
   if (!key) return std::move(key).error();
   table.kms_key = std::move(*key);
   table.name = asked.table_name;

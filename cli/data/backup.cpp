@@ -12,10 +12,12 @@
 
 #include "api/json.h"
 #include "api/json_fields.h"
+#include "api/operations/shared/encryption_keys.h"
 #include "archive/verify.h"
 #include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/open_archive.h"
+#include "cli/data/restore_sink.h"
 #include "cli/server_names.h"
 #include "client/pager.h"
 #include "client/table_description.h"
@@ -153,6 +155,17 @@ MatchingBackups find_matching_backups(const BackupCommand& command, ServiceClien
   return found;
 }
 
+// A backup of another cluster may name a key that this one lacks. `restored` is the response of DescribeTable.
+void tell_if_key_was_replaced(const BackupCommand& command, ServiceClient& client, const std::string& restored) {
+  if (!text_in(restored, {"Table", "SSEDescription", "KMSMasterKeyArn"}).ends_with(api::kManagedKey)) return;
+  const auto backup = client.call("DescribeBackup", object_of({{"BackupArn", command.source}}));
+  if (!backup.ok()) return;
+  const std::string key =
+      text_in(*backup, {"BackupDescription", "SourceTableFeatureDetails", "SSEDescription", "KMSMasterKeyArn"});
+  if (!key.empty() && !key.ends_with(api::kManagedKey) && !key.ends_with(api::kManagedKeyAlias))
+    tell_key_is_replaced(command.table, key);
+}
+
 int restore_table(const BackupCommand& command, ServiceClient& client) {
   const bool from_backup = command.source.starts_with("arn:");
   std::string body;
@@ -179,6 +192,7 @@ int restore_table(const BackupCommand& command, ServiceClient& client) {
   const auto has_ended = [](const client::DescribedTable& table) { return !table.ok() || client::is_active(table); };
   const auto table = client::await_table(client, command.table, os::Retry({kBackupPoll, kBackupPoll}), has_ended);
   if (!table.ok()) return fail_with(table.error());
+  if (from_backup) tell_if_key_was_replaced(command, client, table->json);
   return command.json ? print_json(table->json) : 0;
 }
 

@@ -2,7 +2,6 @@
 #include "cli/data/load_sink.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <deque>
 #include <future>
 #include <utility>
@@ -10,14 +9,12 @@
 #include "api/internal/load_rows.h"
 #include "api/internal/load_steps.h"
 #include "api/json_fields.h"
-#include "api/operations/shared/encryption_keys.h"
 #include "cli/client/server.h"
 #include "cli/server_names.h"
 #include "client/table_description.h"
 #include "model/digest.h"
 #include "os/random.h"
 #include "os/retry.h"
-#include "server/output/terminal.h"
 
 namespace stator::cli {
 namespace {
@@ -27,10 +24,6 @@ using LoadResult = model::Result<void, std::string>;
 constexpr size_t kLoadConnections = 4;
 constexpr size_t kLoadSecretBytes = 16;
 constexpr std::chrono::milliseconds kLoadPollMin{10}, kLoadPollMax{100};
-
-void tell_about_table(const std::string& table, const std::string& text) {
-  std::fprintf(stderr, "stator: restore: table '%s': %s\n", printable(table).c_str(), printable(text).c_str());
-}
 
 bool says(const std::string& answer, std::string_view member) {
   api::json::Parser parser;
@@ -133,15 +126,6 @@ class LoadSink final : public ItemSink {
   bool whole_;
 };
 
-void tell_what_stays_behind(const LoadTarget& target, bool key_replaced) {
-  if (key_replaced) {
-    tell_about_table(target.name, "its key " + target.stored.kms_key + " does not exist on this server, so it gets " +
-                                      std::string(api::kManagedKeyAlias));
-  }
-  if (target.stored.global()) tell_about_table(target.name, "its replicas in other regions are not restored");
-  if (target.stored.delivered) tell_about_table(target.name, "its Kinesis destination is not restored");
-}
-
 }  // namespace
 
 model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, const LoadTarget& target) {
@@ -162,7 +146,7 @@ model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, cons
   const auto body = parser.parse(*answer);
   const auto load = body.ok() ? api::json::number_field(*body, "Load") : std::nullopt;
   if (!load) return model::Failure(std::string("BeginLoad: the server's answer cannot be read"));
-  tell_what_stays_behind(target, says(*answer, "KeyReplaced"));
+  tell_what_stays_behind(target.name, target.stored, says(*answer, "KeyReplaced"));
   const bool finished = says(*answer, "Finished");
   return OpenedLoad{std::make_unique<LoadSink>(server, target, model::TableId(*load), secret, finished), finished, server};
 }

@@ -153,6 +153,12 @@ class Restore {
         --restored;
       }
     }
+    // The archive does not even record whether the old cluster had any of these.
+    if (restored != 0) {
+      print_restore_error(
+          "an archive has no users, policies (including those of tables), KMS keys, triggers, Kinesis destinations, "
+          "auto scaling, Contributor Insights, tags of streams or space limits: set up again those that you used");
+    }
     if (restored == chosen->sources.size() && chosen->problems.empty()) return {};
     return failed("not everything was restored as asked; tables restored: " + std::to_string(restored));
   }

@@ -24,7 +24,8 @@ model::Result<RestoreCommand, Message> read_restore_command(const std::vector<st
   app.add_option("-t,--table", command.table, "Restore the table that had this name");
   app.add_option("--backup", command.backup, "Restore this backup")->type_name("ID|ARN");
   app.add_flag("--all", command.all, "Restore all tables, with their indexes and settings, into the server");
-  app.add_option("--id", command.ids, "The backup or timeline to use, if several have the table's name");
+  app.add_option("--id", command.ids,
+                 "The backup or timeline to use, if several have the table's name; repeat it for each such table");
   app.add_option("--at", time, "Time to restore to: 2026-12-24T06:00:00Z, 5m (ago) or seconds since 1970 [the latest]");
   add_archive_flags(app, archive);
   app.option_defaults()->group("Destination");

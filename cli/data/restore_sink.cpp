@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "api/json.h"
+#include "api/operations/shared/encryption_keys.h"
 #include "archive/table_definition.h"
 #include "cli/server_names.h"
 #include "client/table_description.h"
@@ -60,8 +61,18 @@ class TableSink final : public ItemSink {
   TableSink& operator=(const TableSink&) = delete;
 
   SinkResult create() {
-    if (auto created = call("CreateTable", archive::create_table_body(filled_)); !created) return created;
+    auto created = client_.call("CreateTable", archive::create_table_body(filled_));
+    const bool key_missing = !created && created.error().message.find("kms.model.NotFoundException") != std::string::npos;
+    if (key_missing) {
+      filled_.kms_key = api::kManagedKeyAlias;
+      created = client_.call("CreateTable", archive::create_table_body(filled_));
+    }
+    if (!created) return model::Failure("CreateTable: " + created.error().message);
     incomplete_ = true;
+    tell_what_stays_behind(table_.name, table_, key_missing);
+    // A server that has no keys at all accepts any name, and DynamoDB's API cannot list keys.
+    if (api::is_key_id(filled_.kms_key))
+      tell_about_table(table_.name, "its key " + filled_.kms_key + " locks it only if `stator kms list` shows that key");
     return wait_until_active();
   }
 
@@ -164,6 +175,21 @@ class TableSink final : public ItemSink {
 };
 
 }  // namespace
+
+void tell_about_table(const std::string& table, const std::string& text) {
+  std::fprintf(stderr, "stator: restore: table '%s': %s\n", printable(table).c_str(), printable(text).c_str());
+}
+
+void tell_key_is_replaced(const std::string& table, const std::string& key) {
+  tell_about_table(table, "its key " + key + " does not exist on this server, so it gets " + std::string(api::kManagedKeyAlias) +
+                              ", which cannot lock it; UpdateTable sets another key");
+}
+
+void tell_what_stays_behind(const std::string& table, const model::Table& stored, bool key_replaced) {
+  if (key_replaced) tell_key_is_replaced(table, stored.kms_key);
+  if (stored.global()) tell_about_table(table, "its replicas in other regions are not restored");
+  if (stored.delivered) tell_about_table(table, "its Kinesis destination is not restored");
+}
 
 std::string enable_recovery_body(std::string_view table, uint32_t days) {
   return R"({"TableName":)" + json_string(table) +

@@ -20,11 +20,16 @@ class ItemSink {
   virtual model::Result<void, std::string> finish() = 0;
 };
 
+// These write to standard error.
+void tell_about_table(const std::string& table, const std::string& text);
+void tell_key_is_replaced(const std::string& table, const std::string& key);
+void tell_what_stays_behind(const std::string& table, const model::Table& stored, bool key_replaced);
+
 std::string enable_recovery_body(std::string_view table, uint32_t days);
 
 // Creates `table` through DynamoDB's API, where load_sink.h cannot be used. Its stream, time to live, deletion protection and
 // point-in-time recovery (`recovery_days`; 0: off) are turned on once it is filled. `items`: about how many it will get; with
-// many, its global indexes are added afterwards by UpdateTable.
+// many, its global indexes are added afterwards by UpdateTable. Says on standard error what the table does not get back.
 model::Result<std::unique_ptr<ItemSink>, std::string> open_table_sink(const Server& server, const model::Table& table,
                                                                       uint64_t items, uint32_t recovery_days);
 

@@ -3,8 +3,10 @@
 #include "net/socket/connection_handoff.h"
 
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <pthread.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -13,6 +15,8 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
+
+#include "os/descriptor.h"
 
 namespace stator::net {
 namespace {
@@ -95,13 +99,26 @@ int process_lifeline() {
 }
 
 // -1 if the sender passes none.
-int receive_handoff(int sender, bool ready) {
+int receive_handoff(int sender, bool ready, int lent) {
   set_handoff_timeout(sender, kHandoffReceiveTimeout);
   const char greeting = ready ? 1 : 0;
   if (send(sender, &greeting, 1, MSG_NOSIGNAL) != 1) return -1;
+  if (lent >= 0) {
+    send_descriptor(sender, lent);
+    return -1;
+  }
   const int descriptor = receive_descriptor(sender);
   if (descriptor >= 0 && process_lifeline() >= 0) send_descriptor(sender, process_lifeline());
   return descriptor;
+}
+
+bool is_listening_tcp_socket(int descriptor) {
+  const auto option = [&](int name) {
+    int value = 0;
+    socklen_t size = sizeof value;
+    return getsockopt(descriptor, SOL_SOCKET, name, &value, &size) == 0 ? value : 0;
+  };
+  return option(SO_ACCEPTCONN) != 0 && option(SO_PROTOCOL) == IPPROTO_TCP;
 }
 
 }  // namespace
@@ -115,6 +132,10 @@ std::unique_ptr<HandoffReceiver> HandoffReceiver::start(const HandoffAddress& ad
     return nullptr;
   }
   return std::unique_ptr<HandoffReceiver>(new HandoffReceiver(listener, std::move(handlers)));
+}
+
+std::unique_ptr<HandoffReceiver> HandoffReceiver::lend(const HandoffAddress& address, int listening_socket) {
+  return start(address, {.ready = [] { return true; }, .take = {}, .lent = listening_socket});
 }
 
 HandoffReceiver::HandoffReceiver(int listener, Handlers handlers)
@@ -138,7 +159,7 @@ void HandoffReceiver::run() {
     // Another account could pass a socket of a network of its own making, with any source address.
     const auto peer = handoff_peer(sender);
     const bool trusted = peer && (peer->uid == geteuid() || peer->uid == 0);
-    const int descriptor = trusted ? receive_handoff(sender, handlers_.ready()) : -1;
+    const int descriptor = trusted ? receive_handoff(sender, handlers_.ready(), handlers_.lent) : -1;
     close(sender);
     if (descriptor >= 0) handlers_.take(descriptor);
   }
@@ -162,5 +183,19 @@ HandoffOffer::~HandoffOffer() {
 bool HandoffOffer::pass(int descriptor) const { return send_descriptor(socket_, descriptor); }
 
 int HandoffOffer::receive_lifeline() const { return receive_descriptor(socket_); }
+
+int borrow_listening_socket(const HandoffAddress& lender, std::chrono::milliseconds timeout) {
+  if (const HandoffOffer offer(lender, timeout); offer.answered()) return offer.receive_lifeline();
+  // The endpoint of version 0.1.0 lends nothing. Its socket is among the first descriptors that it opens.
+  constexpr int kDescriptorsSearched = 64;
+  const os::Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, lender.pid, 0)));
+  for (int number = 0; process.get() >= 0 && number < kDescriptorsSearched; ++number) {
+    const int copy = static_cast<int>(syscall(SYS_pidfd_getfd, process.get(), number, 0));
+    if (copy < 0) continue;
+    if (is_listening_tcp_socket(copy)) return copy;
+    close(copy);
+  }
+  return -1;
+}
 
 }  // namespace stator::net

@@ -34,10 +34,13 @@ class HandoffReceiver {
   struct Handlers {
     std::function<bool()> ready;
     std::function<void(int descriptor)> take;
+    int lent = -1;  // only for lend()
   };
 
   // Null if the socket cannot be opened.
   static std::unique_ptr<HandoffReceiver> start(const HandoffAddress& address, Handlers handlers);
+  // Takes no connections, but gives a copy of `listening_socket` to each caller of borrow_listening_socket().
+  static std::unique_ptr<HandoffReceiver> lend(const HandoffAddress& address, int listening_socket);
   // No handler runs after this.
   ~HandoffReceiver();
   HandoffReceiver(const HandoffReceiver&) = delete;
@@ -64,12 +67,16 @@ class HandoffOffer {
   bool ready() const { return ready_.value_or(false); }
   // Requires answered(). After true the connection is the receiver's; the caller still closes its own descriptor.
   bool pass(int descriptor) const;
-  // After pass(). The caller owns the descriptor; -1 if the receiver sends none.
+  // After pass(), or from a receiver that lends. The caller owns the descriptor; -1 if the receiver sends none.
   int receive_lifeline() const;
 
  private:
   const int socket_;
   std::optional<bool> ready_;
 };
+
+// Returns a copy of the TCP socket on which another process listens, so that both accept its connections, or -1. If that process
+// does not lend it, this needs the right to trace the process (pidfd_getfd(2)), which some systems withhold. Blocks.
+int borrow_listening_socket(const HandoffAddress& lender, std::chrono::milliseconds timeout);
 
 }  // namespace stator::net

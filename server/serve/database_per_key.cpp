@@ -237,7 +237,7 @@ void close_databases(net::HttpServer& port, DatabaseRouter& router) {
 
 }  // namespace
 
-int serve_database_per_key(ServeConfig config, std::string_view version) {
+int serve_database_per_key(ServeConfig config, std::string_view version, std::string_view build) {
   block_stop_signals();
   raise_descriptor_limit();
   start_logging(config.log_level);
@@ -247,6 +247,7 @@ int serve_database_per_key(ServeConfig config, std::string_view version) {
   RouterAccess access;
   const auto admin = start_admin_port(config, per_key_admin_routes(instance, access), {});
   if (!admin) return print_error(admin.error());
+  log_build(build);
   const uint16_t admin_port = (*admin)->port();
   DatabasePool pool(config, fmt::format("{} {}", admin_port, instance));
   const auto first = pool.open({});

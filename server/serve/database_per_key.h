@@ -14,6 +14,6 @@
 namespace stator::server {
 
 // Returns the exit code.
-int serve_database_per_key(ServeConfig config, std::string_view version);
+int serve_database_per_key(ServeConfig config, std::string_view version, std::string_view build);
 
 }  // namespace stator::server

@@ -163,6 +163,7 @@ class ServerProcess {
     if (const uint64_t freed = config_.in_memory ? 0 : storage::release_start_reserve(config_.data_dir))
       spdlog::warn("the disk is full: this start uses the space that was set aside for it bytes={}", freed);
     if (Step done = start_admin(); !done) return done;
+    log_build(full_version());  // before the data folder is opened, so that a crash or a refusal there shows the build
     if (!config_.in_memory) storage::make_private_if_empty(config_.data_dir);
     if (config_.cluster) {
       if (const auto why = why_replaced(*disk_, config_.data_dir)) return model::Failure(*why);
@@ -393,7 +394,7 @@ class ServerProcess {
     if (!api) return model::Failure(api.error());
     api_ = std::move(*api);
     health_.watch_connections(*api_);
-    log_plan(plan_input_, plan_);  // no earlier: a start that fails prints only its cause
+    log_plan(plan_input_, plan_);  // no earlier, so that it does not bury the cause of a start that fails
     regions_.start(*node_, *api_);
     traffic_.emplace(config_, *api_, [this] { return health_.routable(); });
     metrics_.on_scrape([this] {

@@ -89,4 +89,6 @@ std::string recent_log_lines() {
   return {};
 }
 
+void log_build(std::string_view build) { spdlog::info("starting build={}", build); }
+
 }  // namespace stator::server

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 namespace stator::server {
 
@@ -11,5 +12,8 @@ void start_logging(const std::string& level);
 
 // The latest lines of that logger, up to 256 KiB. A server cannot read back its stderr, so it keeps them in memory. Any thread.
 std::string recent_log_lines();
+
+// Tells the readers of a log which program wrote the lines that follow. `build` is what --version prints.
+void log_build(std::string_view build);
 
 }  // namespace stator::server

@@ -21,6 +21,18 @@ def run(*arguments):
     )
 
 
+@pytest.mark.parametrize("args", [[], ["--in-memory", "--dev", "--database-per-key"]], ids=["one-database", "per-key"])
+def test_each_start_logs_the_build(own_server, args):
+    line = f"starting build={run('--version').stdout.split()[1]}\n"
+    assert own_server(args=args).log_path.read_text().count(line) == 1
+
+
+def test_a_start_that_fails_at_its_data_folder_logs_the_build(tmp_path):
+    (tmp_path / "FORMAT").write_text("of another program")
+    refused = run("serve", "--data-dir", tmp_path, "--port", "0", "--admin-port", "0")
+    assert refused.returncode == 1 and run("--version").stdout.split()[1] in refused.stderr
+
+
 def test_version_and_help():
     version = run("--version")
     assert version.returncode == 0 and any(character.isdigit() for character in version.stdout)

@@ -10,6 +10,7 @@ import subprocess
 import types
 from urllib.parse import urlsplit
 
+import pytest
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from harness import raw_http, tables
@@ -17,8 +18,10 @@ from harness.access import Access, allow, credentials
 from harness.cluster import process_runs
 from harness.default_writer import no_failed_call
 from harness.live_tail import LiveTail
+from harness.previous_release import previous_release
 from harness.server import BINARY, dynamodb_client
 from harness.waiting import DEADLINE_S, wait_until
+from harness.workload import Workload
 
 
 def test_no_call_fails_through_kills_and_a_rolling_restart(own_cluster):
@@ -42,6 +45,60 @@ def test_no_call_fails_through_kills_and_a_rolling_restart(own_cluster):
             == 200
         )
     cluster.resume(2)
+
+
+class NewConnections(Workload):
+    """Connects again and again without retries. A request may fail only once the nodes restart, and never by a refusal."""
+
+    pause_s, enough = 0.001, 20
+
+    def __init__(self, cluster):
+        super().__init__(None, None)
+        self.port, self.first_log = cluster.state()["endpoint"]["port"], cluster.log_path(1)
+        self.repeat(self._connect)
+
+    def _connect(self, _turn):
+        try:
+            raw_http.request(self.port, "GET", "/", None, {})
+            self.responses += 1
+        except (OSError, http.client.HTTPException) as error:
+            if isinstance(error, ConnectionRefusedError) or "stopping signal" not in self.first_log.read_text():
+                raise
+
+    def check(self):
+        assert self.responses >= self.enough
+
+
+@pytest.mark.timeout(2 * 3600)  # The first run builds the previous release.
+@pytest.mark.parametrize("earlier", ["this-build", "previous-release"])
+def test_a_rolling_restart_replaces_the_endpoint_and_refuses_no_connection(own_cluster, earlier):
+    cluster = own_cluster(binary=previous_release() if earlier == "previous-release" else BINARY)
+    before, log = cluster.state()["endpoint"], cluster.data_dir / "endpoint.log"
+    cluster.binary = str(BINARY)
+    with NewConnections(cluster).running():
+        told = cluster.rolling_restart().stderr
+    after = cluster.state()["endpoint"]
+    if earlier == "previous-release" and "keeps its old process" in told and "does not allow" in log.read_text():
+        pytest.skip("the endpoint of 0.1.0 can be replaced only with the right to trace processes")
+    assert "the endpoint has a new process" in told
+    assert after["port"] == before["port"] and not process_runs(before["pid"])
+    assert os.path.samefile(f"/proc/{after['pid']}/exe", BINARY)
+
+
+def test_an_endpoint_that_cannot_be_replaced_goes_on(own_cluster):
+    cluster = own_cluster()
+    before = cluster.state()["endpoint"]
+    log = cluster.data_dir / "endpoint.log"
+    log.unlink()
+    log.mkdir()
+    told = cluster.rolling_restart().stderr
+    assert "the endpoint keeps its old process" in told and f"`kill {before['pid']}`" in told
+    assert cluster.state()["endpoint"] == before and process_runs(before["pid"])
+    log.rmdir()
+    os.kill(before["pid"], signal.SIGTERM)
+    wait_until(lambda: not process_runs(before["pid"]), "the endpoint has ended")
+    cluster.start()
+    assert raw_http.request(before["port"], "GET", "/", None, {}).status == 200
 
 
 def test_the_connections_of_a_dead_node_are_closed_and_not_reset(own_cluster):

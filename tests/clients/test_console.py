@@ -186,6 +186,18 @@ def test_a_killed_leader_is_seen_to_be_replaced(console, own_cluster):
     expect(console.page.locator("#health")).to_have_text("Healthy")
 
 
+def test_the_verdict_waits_for_the_other_nodes(console, own_cluster):
+    cluster = own_cluster()
+    held = []
+    console.page.route("**/console/peer/problems*", lambda route: held.append(route))
+    console.open(f"http://127.0.0.1:{cluster.node(1)['admin_port']}")
+    expect(console.page.locator("#health")).to_have_text("Checking")
+    expect(console.page.locator(".tiles")).to_contain_text("without errors")
+    console.page.unroute_all()
+    console.page.reload()
+    expect(console.page.locator("#health")).to_have_text("Healthy")
+
+
 def test_backups_jobs_and_a_failing_trigger_are_shown(console, own_server, tmp_path):
     server = own_server(data_dir=tmp_path / "data")
     client = server.client()

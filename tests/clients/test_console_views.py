@@ -90,7 +90,7 @@ def test_requests_are_shown_by_table_and_by_operation(console, cluster):
     expect(console.page.get_by_role("heading", level=1)).to_have_text(f"Requests / {music} / ExecuteStatement")
     wait_until(lambda: highest(console, "Requests a second", "writes") > 0, "the statements are charted as writes")
     assert highest(console, "Requests a second", "other") == 0
-    assert highest(console, "Latency", "p99") > 0
+    assert highest(console, "Latency of successful requests", "p99") > 0
 
 
 def test_a_node_has_a_page(console, cluster):

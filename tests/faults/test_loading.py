@@ -139,16 +139,51 @@ def test_a_definition_comes_back_whatever_was_done_to_its_capacity(old, own_serv
     assert all(keys(client, table, IndexName="by-day") == ["a"] for table in (*changes, "copy"))
 
 
-def test_a_key_that_is_gone_is_named_and_replaced(old, own_server, tmp_path):
+def key_of(client, table):
+    return describe(client, table)["SSEDescription"]["KMSMasterKeyArn"].rpartition("/")[2]
+
+
+def back_up_with_key(server, key):
+    """Returns the key that the table has, and the backup's ARN."""
+    tables.create(server.client(), name="secret", SSESpecification={"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": key})
+    return key_of(server.client(), "secret"), back_up(server, "secret")
+
+
+@pytest.mark.parametrize("has_keys", [False, True])
+@pytest.mark.parametrize("may_restore", [True, False])
+def test_a_key_that_is_gone_is_named_and_replaced(old, own_server, tmp_path, has_keys, may_restore):
     Access(old).run("kms", "create", "--alias", "old")
-    tables.create(old.client(), name="secret", SSESpecification={"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/old"})
-    gone = describe(old.client(), "secret")["SSEDescription"]["KMSMasterKeyArn"].rpartition("/")[2]
-    back_up(old, "secret")
+    gone, _ = back_up_with_key(old, "alias/old")
+    access = Access(own_server(args=["--auth", "on"]))
+    key = access.user("operator", [allow("dynamodb:*" if may_restore else ["dynamodb:CreateTable", "dynamodb:DescribeTable"])])
+    if has_keys:
+        access.run("kms", "create", "--alias", "other")
+    told = stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", access.server.endpoint, key=key).stderr
+    assert "Contributor Insights" in told
+    if has_keys or may_restore:
+        assert f"its key {gone} does not exist on this server" in told
+        assert key_of(access.client(key), "secret") != gone
+    else:  # CreateTable accepts any name there
+        assert f"its key {gone} locks it only if" in told
+
+
+def test_the_name_of_a_key_that_never_was_a_lock_is_kept(old, own_server, tmp_path):
+    back_up_with_key(old, "alias/in-aws")
     new = own_server()
-    Access(new).run("kms", "create", "--alias", "other")
-    done = stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", new.endpoint)
-    assert f"its key {gone} does not exist on this server" in done.stderr
-    assert gone not in describe(new.client(), "secret")["SSEDescription"]["KMSMasterKeyArn"]
+    assert "its key" not in stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", new.endpoint).stderr
+    assert key_of(new.client(), "secret") == "in-aws"
+
+
+def test_a_backup_of_a_lost_cluster_is_restored_without_its_key(old, own_server, tmp_path):
+    Access(old).run("kms", "create", "--alias", "old")
+    gone, backup = back_up_with_key(old, "alias/old")
+    assert "its key" not in stator("backup", "restore", backup, "copy", "--endpoint", old.endpoint).stderr
+    assert key_of(old.client(), "copy") == gone
+    old.kill()
+    new = own_server(args=["--archive", str(tmp_path / "archive")])
+    wait_until(lambda: new.client().list_backups()["BackupSummaries"], "the backup is listed")
+    assert f"{gone} does not exist on this server" in stator("backup", "restore", backup, "copy", "--endpoint", new.endpoint).stderr
+    assert key_of(new.client(), "copy") != gone
 
 
 def test_the_same_command_completes_an_interrupted_restore(old, own_server, tmp_path):
@@ -203,6 +238,15 @@ def test_an_interrupted_restore_is_completed_by_a_server_that_uses_the_same_arch
     stator(*restore)
     assert [new.recovery(table)["PointInTimeRecoveryStatus"] for table in ("first", TABLE)] == ["ENABLED", "ENABLED"]
     assert keys(new.client, TABLE) == ["a"]
+
+    # Each table now gets a second history, and the error says how to choose.
+    second = new.archived()
+    wait_until(lambda: new.recovery("first")["LatestRestorableDateTime"].timestamp() >= second, "the archive has both tables")
+    restore[-1] = own_server().endpoint
+    refused = stator(*restore, code=1).stderr
+    assert "--id, repeated for each of these tables" in refused
+    oldest = [table.split()[1] for table in refused.split("\nTable ")[1:]]
+    stator(*restore, "--id", oldest[0], "--id", oldest[1])
 
 
 def test_only_the_client_that_began_a_load_can_fill_or_end_it(cluster):

@@ -5,6 +5,7 @@
 #include "api/operations/backups/restored_table.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/common.h"
+#include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/record_request.h"
 #include "api/shapes/restore_shapes.h"
 
@@ -55,12 +56,15 @@ Evaluation evaluate_restore_backup(const TableView& tables, const Request& reque
 
 }  // namespace
 
-Result<RestoreSource> RestoreBackupRequest::find_source(const TableView& tables, model::Stamp /*now*/) const {
-  const auto found = find_backup(tables, backup.id);
+Result<RestoreSource> RestoreBackupRequest::find_source(const TableView& tables, model::Stamp now) const {
+  auto found = find_backup(tables, backup.id);
   if (!found || found->table.name != backup.table)
     return Failure(
         missing_record(tables, {model::DocumentKind::kBackup, backup.id}, decode_backup, backup_not_found(backup.arn).error));
   if (found->status != BackupRecord::Status::kAvailable) return backup_in_use("Backup is being created: " + backup.arn);
+  // A key that was removed here keeps the backup locked, even if a copy of this data folder made it.
+  if (model::Table& table = found->table; found->foreign && is_key_id(table.kms_key) && !locked_by(tables, table))
+    table.kms_key = key_after_move(tables, table.kms_key, now);
   return RestoreSource{found->table, {found->id, found->table.name, found->table.uuid, found->moment(), 0}};
 }
 

@@ -78,6 +78,15 @@ Result<std::string> choose_encryption_key(const TableView& tables, std::string_v
       name_in(named).starts_with("alias/") ? "Alias " + arn + " is not found." : "Key '" + arn + "' does not exist");
 }
 
+bool is_key_id(std::string_view stored) {
+  return !stored.empty() && !stored.starts_with("arn:") && !stored.starts_with("alias/") && stored != kManagedKey;
+}
+
+std::string key_after_move(const TableView& tables, const std::string& stored, model::Stamp now) {
+  const bool must_exist = is_key_id(stored) || (!stored.empty() && any_key(tables));
+  return must_exist && !find_encryption_key(tables, stored, now) ? std::string(kManagedKey) : stored;
+}
+
 std::optional<access::EncryptionKeyRecord> locked_by(const TableView& tables, const model::Table& table) {
   const std::string* text = table.kms_key.empty() ? nullptr : tables.document({DocumentKind::kEncryptionKey, table.kms_key});
   if (text == nullptr) return std::nullopt;

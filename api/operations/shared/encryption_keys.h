@@ -34,6 +34,12 @@ std::optional<EncryptionKey> find_encryption_key(const TableView& tables, std::s
 Result<std::string> choose_encryption_key(const TableView& tables, std::string_view region, const std::string& named,
                                           model::Stamp now);
 
+// Whether a table's stored key is the id of one key, as it is for every key of `stator kms`. An alias or an ARN is only a name
+// that was accepted before the first key was made, and has never locked anything.
+bool is_key_id(std::string_view stored);
+// The key for a table that comes from another cluster: the managed key, if its own does not exist here.
+std::string key_after_move(const TableView& tables, const std::string& stored, model::Stamp now);
+
 // The record of the table's key where that cannot be used.
 std::optional<access::EncryptionKeyRecord> locked_by(const TableView& tables, const model::Table& table);
 // What needs the table's key is refused where it cannot be used.

@@ -9,6 +9,7 @@
 
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/commands/init_check.h"
+#include "cli/cluster/launch/cluster_endpoint.h"
 #include "cli/cluster/launch/cluster_launch.h"
 #include "cli/cluster/launch/cluster_stop.h"
 #include "cli/cluster/local/cluster_settings.h"
@@ -138,6 +139,18 @@ model::Result<void, std::string> store_settings(ClusterFolder& folder, const Clu
   return folder.save(*state);
 }
 
+// An endpoint that does not run is started with the first node. A failure does not keep the nodes from being restarted.
+void renew_endpoint(ClusterFolder& folder, const Launcher& launcher) {
+  auto lock = folder.lock(kLockPatience);
+  auto state = folder.load();
+  if (!state || process_state(state->endpoint.process) != ProcessState::kUp) return;
+  const std::string pid = std::to_string(state->endpoint.process.pid);
+  const auto done = lock ? replace_endpoint(folder, *state, std::move(*lock)) : model::Failure(lock.error());
+  if (done) return say("the endpoint has a new process");
+  say("warning: the endpoint keeps its old process: " + done.error() + "\n  to replace it, when clients can bear a moment of " +
+      "refused connections, run `kill " + pid + "` and then `" + command_line(launcher, "start", folder.path()) + "`");
+}
+
 // Whether group 0's leader lists the node. In doubt it does.
 bool is_in_cluster(const ClusterFolder& folder, unsigned id) {
   const auto state = folder.load();
@@ -255,6 +268,8 @@ int rolling_restart(const ClusterCommand& command, const Launcher& launcher) {
   if (auto done = store_settings(folder, command); !done) return fail(done.error());
   const size_t count = before->nodes.size();
   const auto begin = Clock::now();
+  // This comes first, because an endpoint watches only the connections that it has passed itself, and the restarts end all others.
+  renew_endpoint(folder, launcher);
   bool interrupted = false;
   size_t turns = 0;
   for (; turns < count; ++turns) {

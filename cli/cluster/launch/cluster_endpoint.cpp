@@ -19,6 +19,7 @@
 #include "cli/cluster/local/launcher.h"
 #include "net/socket/acceptor.h"
 #include "net/socket/connection_handoff.h"
+#include "os/descriptor.h"
 
 namespace stator::cli {
 namespace {
@@ -36,6 +37,26 @@ constexpr std::chrono::milliseconds kEndpointPoll{5};
 
 net::HandoffAddress handoff_address(const ClusterNode& node, const ClusterEndpoint& endpoint) {
   return {node.process.pid, endpoint.host, endpoint.tls};
+}
+
+// Where an endpoint's process lends its listening socket to its successor.
+net::HandoffAddress lending_address(int32_t pid) { return {pid, "endpoint", false}; }
+
+model::Result<ProcessId, std::string> start_endpoint_process(const ClusterFolder& folder) {
+  const std::string data_dir = std::filesystem::absolute(folder.path()).lexically_normal();
+  return start_process({"cluster", "endpoint", "--data-dir", data_dir}, folder.endpoint_log_path(), {});
+}
+
+void await_endpoint_exit(ProcessId process) {
+  const auto deadline = EndpointClock::now() + kKillPatience;
+  while (process_state(process) != ProcessState::kDown && EndpointClock::now() < deadline)
+    std::this_thread::sleep_for(kEndpointPoll);
+  how_it_ended(process);  // or a child would stay a zombie
+}
+
+void kill_endpoint_process(ProcessId process) {
+  send_signal(process, SIGKILL);  // it holds no data, and its connections stay with their nodes
+  await_endpoint_exit(process);
 }
 
 bool is_node_running(const ClusterNode& node) { return process_state(node.process) != ProcessState::kDown; }
@@ -180,8 +201,7 @@ model::Result<void, std::string> start_endpoint(ClusterFolder& folder, ClusterSt
   }
   state.endpoint = wanted;
   if (auto done = folder.save(state); !done) return done;
-  const std::string data_dir = std::filesystem::absolute(folder.path()).lexically_normal();
-  const auto process = start_process({"cluster", "endpoint", "--data-dir", data_dir}, folder.endpoint_log_path(), {});
+  const auto process = start_endpoint_process(folder);
   if (!process) return model::Failure("the endpoint: " + process.error());
   state.endpoint.process = *process;
   if (auto done = folder.save(state); !done) return done;
@@ -195,14 +215,27 @@ model::Result<void, std::string> start_endpoint(ClusterFolder& folder, ClusterSt
   return {};
 }
 
-void stop_endpoint(const ClusterState& state) {
-  const ProcessId process = state.endpoint.process;
-  send_signal(process, SIGKILL);  // it holds no data, and its connections stay with their nodes
-  const auto deadline = EndpointClock::now() + kKillPatience;
-  while (process_state(process) != ProcessState::kDown && EndpointClock::now() < deadline)
+model::Result<void, std::string> replace_endpoint(ClusterFolder& folder, ClusterState& state, std::unique_ptr<ClusterLock> lock) {
+  const ProcessId old = state.endpoint.process;
+  const auto successor = start_endpoint_process(folder);
+  if (!successor) return model::Failure(successor.error());
+  const auto deadline = EndpointClock::now() + kEndpointStartTimeout;
+  while (!net::HandoffOffer(lending_address(successor->pid), kOfferTimeout).answered()) {
+    if (process_state(*successor) == ProcessState::kDown || EndpointClock::now() > deadline) {
+      kill_endpoint_process(*successor);
+      return model::Failure("a new process could not take over its port; see " + folder.endpoint_log_path());
+    }
     std::this_thread::sleep_for(kEndpointPoll);
-  how_it_ended(process);  // or a child would stay a zombie
+  }
+  // The process that the file does not name ends by itself, between two connections.
+  state.endpoint.process = *successor;
+  if (auto done = folder.save(state); !done) return done;
+  lock.reset();
+  await_endpoint_exit(old);
+  return {};
 }
+
+void stop_endpoint(const ClusterState& state) { kill_endpoint_process(state.endpoint.process); }
 
 std::string client_url(const ClusterState& state) {
   const ClusterEndpoint& endpoint = state.endpoint;
@@ -220,10 +253,19 @@ int run_endpoint(const std::string& data_dir) {
   EndpointProcess process(folder, std::move(*state));  // before the port, so that the port is free when its lock is
   boost::asio::io_context io;
   net::Acceptor acceptor(io);
-  if (const auto open = acceptor.open(endpoint.host, endpoint.port); !open)
+  os::Descriptor borrowed;
+  if (endpoint.process.pid != getpid() && process_state(endpoint.process) != ProcessState::kDown) {
+    borrowed.reset(net::borrow_listening_socket(lending_address(endpoint.process.pid), kEndpointStartTimeout));
+    if (borrowed.get() < 0)
+      return fail("the running endpoint does not lend its socket, and this system does not allow taking it");
+  } else if (const auto open = acceptor.open(endpoint.host, endpoint.port); !open) {
     return fail("cannot listen on " + endpoint.host + ":" + std::to_string(endpoint.port) + ": " + open.error().text);
-  acceptor.socket().non_blocking(true);
-  process.serve(acceptor.socket().native_handle());
+  } else {
+    acceptor.socket().non_blocking(true);
+  }
+  const int listener = acceptor.is_open() ? acceptor.socket().native_handle() : borrowed.get();
+  const auto lender = net::HandoffReceiver::lend(lending_address(getpid()), listener);
+  process.serve(listener);
   return 0;
 }
 

@@ -2,6 +2,7 @@
 // passes each connection to a ready node (net/socket/connection_handoff.h). It ends by itself once no node runs.
 #pragma once
 
+#include <memory>
 #include <set>
 #include <string>
 
@@ -17,6 +18,10 @@ inline constexpr unsigned kEndpointPortOffset = 400;
 // no node would accept its connections, as nodes of earlier versions do not. Those in `started` have this version and
 // these settings, so they will. Requires the lock.
 model::Result<void, std::string> start_endpoint(ClusterFolder& folder, ClusterState& state, const std::set<unsigned>& started);
+
+// Replaces a running process by one of this binary, and saves `state`. The new one shares the listening socket before the old one
+// ends, so no connection is refused. After a failure the old one goes on. Takes over the lock, which the old one needs to end.
+model::Result<void, std::string> replace_endpoint(ClusterFolder& folder, ClusterState& state, std::unique_ptr<ClusterLock> lock);
 
 // Returns when its port is closed. Connections that nodes have taken stay open.
 void stop_endpoint(const ClusterState& state);

@@ -306,7 +306,7 @@ constexpr std::array kVerbs{
     Verb{"resume-moves", ClusterVerb::kResumeMoves, declare_cluster_request, kChangeVerbs,
          "Let replicas move again", "--peers db1:8200"},
     Verb{"rolling-restart", ClusterVerb::kRollingRestart, declare_folder, kChangeVerbs,
-         "Restart the nodes one by one, without an outage", "--data-dir /srv/stator"},
+         "Restart the endpoint, and the nodes one by one, without an outage", "--data-dir /srv/stator"},
     Verb{"finalize-version", ClusterVerb::kFinalizeVersion, declare_cluster_request, kChangeVerbs,
          "Finish an upgrade: write the newest format that all nodes read", "--peers db1:8200"},
     Verb{"split", ClusterVerb::kSplit, declare_split, kChangeVerbs, "Split partitions of a table", "Music --partitions 4"},

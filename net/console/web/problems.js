@@ -66,8 +66,11 @@ export function verdict() {
   void askPeers();
   const all = problems();
   const silent = silentPeers().length;
-  if (!all.length) return silent ? badge("info", `${plural(silent, "node")} not checked`) : badge("good", "Healthy");
   const unhealthy = all.filter(({ severity }) => severity !== "info");
+  // A node that has not reported yet may know the only problem.
+  const awaited = cluster().nodes.some(({ id }) => id !== cluster().node && isUp(id) && !reports.has(id));
+  if (awaited && !unhealthy.length) return badge("info", "Checking");
+  if (!all.length) return silent ? badge("info", `${plural(silent, "node")} not checked`) : badge("good", "Healthy");
   return badge(toneOf(all[0]), unhealthy.length ? plural(unhealthy.length, "problem") : plural(all.length, "notice"));
 }
 

@@ -6,6 +6,8 @@ import { latency, rate } from "./format.js";
 import { errorsOf, ratesOf, requestsOf } from "./history.js";
 import { tile } from "./widgets.js";
 
+const LATENCY = "Latency of successful requests";
+
 /** The label, the member and the colour of each line. @type {Record<string, [string, keyof Sum, string][]>} */
 const CHARTS = {
   "Requests a second": [
@@ -13,7 +15,7 @@ const CHARTS = {
     ["writes", "writes", "teal"],
     ["other", "others", "violet"],
   ],
-  Latency: [
+  [LATENCY]: [
     ["p99", "p99", "violet"],
     ["median", "p50", "blue"],
   ],
@@ -28,7 +30,7 @@ const CHARTS = {
 export function requestCharts(signal, select) {
   const charts = Object.entries(CHARTS).map(([title, lines]) => ({
     lines,
-    ...timeChart(signal, title, title === "Latency" ? latency : rate),
+    ...timeChart(signal, title, title === LATENCY ? latency : rate),
   }));
   return {
     element: h(
@@ -50,7 +52,7 @@ export function requestCharts(signal, select) {
 export function requestTiles(last) {
   return [
     tile("Requests a second", rate(last && requestsOf(last)), `${rate(last?.reads)} reads, ${rate(last?.writes)} writes`),
-    tile("Latency, p99", latency(last?.p99), `median ${latency(last?.p50)}`),
+    tile("Latency, p99", latency(last?.p99), `median ${latency(last?.p50)}, without errors`),
     tile(
       "Errors a second",
       rate(last && errorsOf(last)),

@@ -43,7 +43,7 @@ function breakdown(signal, filter, by) {
   const list = new PagedList({
     noun: `${by}s`,
     size: 10,
-    headings: [by === "table" ? "Table" : "Operation", ">Reads", ">Writes", ">Other", ">Errors", ">p99"],
+    headings: [by === "table" ? "Table" : "Operation", ">Reads", ">Writes", ">Other", ">Errors", ">p99 without errors"],
     text: (row) => row.name,
     cells: ({ name, sum }) => [
       h("a", { href: addressOf({ ...filter, [by]: name }) }, name),
