@@ -85,6 +85,7 @@ class LinkCore final : public LinkConnectionOwner {
     LinkAddress to;
     LinkTime deadline;
     CallDone done;
+    std::string tls_error = {};  // of the first attempt, if this one is made without TLS
   };
 
   // LinkConnectionOwner

@@ -143,6 +143,7 @@ bool LinkCore::address_call_closed(const Connection& connection) {
   if (!refused && found->second.message != nullptr && connection->was_connected() && may_be_plain) {
     AddressCall call = std::move(found->second);
     call.deadline += connection->lookup_time();
+    call.tls_error = connection->why_closed();
     address_calls_.erase(found);
     dial_for_call(std::move(call), true);
     return true;
@@ -151,7 +152,9 @@ bool LinkCore::address_call_closed(const Connection& connection) {
                     : found->second.message == nullptr ? Kind::kLost
                                                        : Kind::kNotConnected;
   const bool in_handshake = kind == Kind::kNotConnected && connection->was_connected();
-  const std::string why = (in_handshake ? "it is running, but the handshake failed: " : "") + connection->why_closed();
+  std::string why = connection->why_closed();
+  if (in_handshake && !found->second.tls_error.empty()) why = found->second.tls_error + ", and without TLS: " + why;
+  if (in_handshake) why.insert(0, "it is running, but the handshake failed: ");
   finish_address_call(connection, model::Failure(CallError{kind, why}));
   return true;
 }

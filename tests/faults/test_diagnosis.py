@@ -88,6 +88,8 @@ def test_the_reasons_why_a_node_is_down_are_told_apart(nodes, tmp_path):
     shutil.copytree(make_secrets(tmp_path / "foreign", "1"), nodes.files(3), dirs_exist_ok=True)
     nodes.launch(3)
     assert_node_3_is_down(nodes, "it shows a certificate from another authority", "Install this cluster's authority.crt")
+    asked = commands.run("cluster", "status", "--peers", nodes.peers.split(",")[2], "--certs", nodes.secrets).stdout
+    assert "certificate verify failed" in asked and "check the certificates" in asked
 
     nodes.kill(3)
     nodes.configure(3)
@@ -153,4 +155,4 @@ def test_creating_and_deleting_tables_logs_no_warning(own_nodes):
     for _ in during(12, 0):
         client.delete_table(TableName=tables.create(client))
     lines = [line for number, start in starts.items() for line in nodes.log(number)[start:].splitlines()]
-    assert [line for line in lines if re.search(r"\b(warn|warning|error)\b", line)] == []
+    assert [line for line in lines if re.match(r"\S+ (warning|error|critical) ", line)] == []

@@ -74,14 +74,14 @@ Problem unreachable_node(const ClusterView& view, const NodeView& node, const st
   return problem;
 }
 
-// The node's peers still reach it, so starting or restarting it is no remedy.
+// The node's peers still reach it, so a restart is no remedy. They take a few seconds to notice that it has been suspended.
 Problem unusable_admin_port(const NodeView& node, const std::string& url) {
   const std::string name = node_subject(node.node.id);
   Problem problem = make_problem(ProblemKind::kNodeDown, name, name + " does not answer at " + url);
   // What follows a semicolon is advice for someone who has named this address.
   explain_connection_error("it", node.error.substr(0, node.error.find("; ")), problem);
   if (monitoring::classify_connection_error(node.error) != monitoring::ConnectionFault::kExpiredCertificate)
-    problem.advice = "The other nodes still reach the node. Check the way to its admin port, its --tls-cert and its admin token.";
+    problem.advice = "Its peers reached the node a moment ago. If this lasts, check its admin port, --tls-cert and admin token.";
   return problem;
 }
 

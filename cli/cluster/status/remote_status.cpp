@@ -9,6 +9,7 @@
 #include "api/json_fields.h"
 #include "cli/server_names.h"
 #include "cluster/wire/init_messages.h"
+#include "monitoring/connection_fault.h"
 #include "server/remote/link_init_transport.h"
 
 namespace stator::cli {
@@ -84,7 +85,9 @@ model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& c
     if (identity) flags.url += identity->self.admin_address + ",";
     if (!identity) why = net::to_string(peer) + " does not answer: " + identity.error();
   }
-  if (flags.url.empty()) return model::Failure(why + "; --peers takes the nodes' --cluster-addr");
+  if (flags.url.empty() && is_rejected_certificate(monitoring::classify_connection_error(why)))
+    return model::Failure(why + "; check the certificates of --certs and of the node before you restart any node");
+  if (flags.url.empty()) return model::Failure(why + "; --peers takes the nodes' --cluster-addr, and needs --certs for TLS");
   flags.data_dir.clear();  // --peers has named the nodes
   flags.endpoint.clear();
   auto admin = find_admin_ports(flags);
