@@ -38,8 +38,9 @@ constexpr auto kConnectionSymptoms = std::to_array<ConnectionSymptom>({
 });
 
 const ConnectionSymptom& find_connection_symptom(std::string_view error) {
-  const std::string lower = model::lower_case(error);
-  return *std::ranges::find_if(kConnectionSymptoms, [&](const auto& row) { return lower.find(row.words) != std::string::npos; });
+  const std::string lower_error = model::lower_case(error);
+  return *std::ranges::find_if(kConnectionSymptoms,
+                               [&](const auto& row) { return lower_error.find(row.words) != std::string::npos; });
 }
 
 std::string_view connection_fault_advice(ConnectionFault fault) {

@@ -8,7 +8,7 @@ from source_tree import code, text
 BOTH_KINDS = re.compile(r"(\.|->)(global_indexes\b|find_global\()")
 # The files of the API that mean both kinds, by their reason.
 ALLOWED = {
-    "builds": "index_built load_rows load_steps local_steps delete_table start_bulk_put_items",
+    "builds": "index_built load_rows load_steps local_steps delete_table describe_table start_bulk_put_items",
     "writes": "index_changes write_operation common",
     "definitions": "create_table update_table index_updates index_definition vector_definition table_description throughput",
     "partitions for warm throughput": "record_index",
