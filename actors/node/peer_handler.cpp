@@ -10,6 +10,7 @@
 #include "actors/runtime/ticker.h"
 #include "cluster/wire/administer_messages.h"
 #include "monitoring/audit_log.h"
+#include "monitoring/repeated_error.h"
 
 namespace stator::actors {
 namespace {
@@ -175,23 +176,20 @@ void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::Lin
   if (kind == static_cast<uint16_t>(cluster::FrameKind::kRaft)) return parts_.transport.receive(from.id, *body, batch_);
   if (kind == static_cast<uint16_t>(cluster::FrameKind::kReport)) {
     auto report = cluster::decode_report(*body);
-    if (!report.ok()) return;
-    if (!report->limits.empty()) return parts_.throughput.receive(from.id, std::move(report->limits));
-    return parts_.reports.receive(from.id, *report);
+    if (report.ok() && !report->limits.empty()) return parts_.throughput.receive(from.id, std::move(report->limits));
+    if (report.ok()) return parts_.reports.receive(from.id, *report);
+  } else if (kind == static_cast<uint16_t>(cluster::FrameKind::kHealth)) {
+    if (const auto report = cluster::decode_health_report(*body); report.ok()) return view_.peers.record_health(from.id, *report);
+  } else if (kind == static_cast<uint16_t>(cluster::FrameKind::kLateRequests)) {
+    if (const auto requests = cluster::decode_late_requests(*body); requests.ok()) return parts_.delays.add(*requests);
+  } else if (kind == static_cast<uint16_t>(cluster::FrameKind::kJobLeases)) {
+    if (const auto jobs = cluster::decode_job_leases(*body); jobs.ok()) return view_.peers.record_leases(from.id, *jobs);
+  } else {
+    return spdlog::debug("a message of an unknown kind is dropped kind={} node={}", kind, from.id.value);
   }
-  if (kind == static_cast<uint16_t>(cluster::FrameKind::kHealth)) {
-    if (const auto report = cluster::decode_health_report(*body); report.ok()) view_.peers.record_health(from.id, *report);
-    return;
-  }
-  if (kind == static_cast<uint16_t>(cluster::FrameKind::kLateRequests)) {
-    if (const auto requests = cluster::decode_late_requests(*body); requests.ok()) parts_.delays.add(*requests);
-    return;
-  }
-  if (kind == static_cast<uint16_t>(cluster::FrameKind::kJobLeases)) {
-    if (const auto jobs = cluster::decode_job_leases(*body); jobs.ok()) view_.peers.record_leases(from.id, *jobs);
-    return;
-  }
-  spdlog::debug("a message of an unknown kind is dropped kind={} node={}", kind, from.id.value);
+  static monitoring::RepeatedError error;
+  error.log("a message is dropped, because it cannot be read; check its sender's build and memory kind={} node={}", kind,
+            from.id.value);
 }
 
 void PeerHandler::request(const net::LinkIdentity& from, uint16_t kind, net::LinkBody body,

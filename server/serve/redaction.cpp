@@ -32,13 +32,17 @@ size_t start_of_message(std::string_view line) {
   if (line.starts_with(kFatal)) return kFatal.size();
   const bool is_crash = line.find(": assertion failed: ") != std::string_view::npos || line.starts_with("terminate called ") ||
                         line.starts_with("  what():");
-  // The logger writes "2027-01-05T06:36:26.123+00:00 info message".
-  constexpr std::string_view kTime = "0000-00-00T00:00:00.000";
-  const auto fits = [](char pattern, char byte) { return pattern == '0' ? model::is_digit(byte) : pattern == byte; };
+  // The logger writes "2027-01-05T06:36:26.123+00:00 info message". Other programs' lines begin with a time too.
+  constexpr std::string_view kTime = "0000-00-00T00:00:00.000+00:00 ";
+  const auto fits = [](char pattern, char byte) {
+    return pattern == '0' ? model::is_digit(byte) : pattern == byte || (pattern == '+' && byte == '-');
+  };
   if (!std::ranges::equal(kTime, line.substr(0, kTime.size()), fits))
     return is_crash && !line.starts_with('{') ? 0 : std::string_view::npos;
-  const size_t level_end = line.find(' ', line.find(' ') + 1);
-  return level_end == std::string_view::npos ? level_end : level_end + 1;
+  for (const std::string_view level : {"trace ", "debug ", "info ", "warning ", "error ", "critical "}) {
+    if (line.substr(kTime.size()).starts_with(level)) return kTime.size() + level.size();
+  }
+  return std::string_view::npos;
 }
 
 // Returns how many bytes of the line may be shown.

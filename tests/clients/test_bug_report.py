@@ -143,7 +143,7 @@ def test_no_secret_and_no_item_is_in_the_archive(own_cluster, tmp_path):
     master_key = "5a" * 32
     flags = {
         "admin-token-file": tmp_path / "token",
-        "master-key": f"command:echo plantedstderr >&2; echo {master_key}",
+        "master-key": f"command:echo 2027-01-05T06:36:26.123+00:00 DEBUG plantedstderr >&2; echo {master_key}",
         "init": tmp_path / "Seeded.csv",
         "init-parameter": "Password=plantedparameter",
         "trigger-exec": "on",
