@@ -98,8 +98,7 @@ model::Result<void, std::string> collect_routes(const ReportedNode& node, const 
     if (response->status == 200 && contents) {
       report.files[name] = std::move(*contents);
     } else if (response->status == 404) {
-      report.missing.push_back(name + ": the server has no " + request.path +
-                               "; it runs an earlier release, or with --database-per-key");
+      report.missing.push_back(name + ": the server has no " + request.path + "; it may run an earlier release");
     } else {
       const bool is_busy = response->status == 503;
       report.missing.push_back(name + ": " +

@@ -76,6 +76,7 @@ std::string redacted_log(std::string_view log) {
   for (const std::string_view line : model::split(log, '\n')) {
     if (line.empty()) continue;
     const size_t kept = shareable_bytes(line);
+    if (kept == 0 && text.ends_with("\n[redacted]\n")) continue;  // one mark for the whole banner
     text.append(line.substr(0, kept)).append(kept < line.size() ? kRedacted : "").append("\n");
   }
   return text;

@@ -47,9 +47,7 @@ def admin(server):
 
 def test_a_single_server_is_collected_from_its_folder(own_server, tmp_path):
     (tmp_path / "stator.toml").write_text("slow-request-ms = 700\nscrub-rate = 3\n")
-    server = own_server(
-        data_dir=tmp_path / "stator-data", args=["--config", tmp_path / "stator.toml"], env=os.environ | {"STATOR_SCRUB_RATE": "5"}
-    )
+    server = own_server(data_dir=tmp_path / "stator-data", args=["--config", tmp_path / "stator.toml"], env=os.environ | {"STATOR_SCRUB_RATE": "5"})
     failed = raw_http.call(server.port, "Scan", {"TableName": "absent"}).headers["x-amzn-requestid"]
     subprocess.run([BINARY, "bug-report"], cwd=tmp_path, check=True)
     (path,) = tmp_path.glob("stator-report-*.tar.gz")
@@ -139,12 +137,22 @@ def test_no_secret_and_no_item_is_in_the_archive(own_cluster, tmp_path):
     """Everything that is planted contains the word `planted`."""
     (tmp_path / "token").write_text("plantedtoken" * 4)
     (tmp_path / "token").chmod(0o600)
-    (tmp_path / "Seeded.csv").write_text("id,v\nplantedseed,1\nplantedseed,2\n")
+    (seed := tmp_path / "seed").mkdir()
+    definition = {
+        "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
+        "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}],
+        "BillingMode": "PAY_PER_REQUEST",
+    }
+    (seed / "table.json").write_text(json.dumps(definition | {"TableName": "Seeded"}))
+    (seed / "Seeded.csv").write_text("id,v\na,1\nb,2\nc,plantedseed\n")
+    (tmp_path / "s3/files").mkdir(parents=True)
+    (tmp_path / "s3/files/in.json").write_text('{"Item":{"id":{"S":"a"},"v":{"N":"plantedimport"}}}\n')
     master_key = "5a" * 32
     flags = {
         "admin-token-file": tmp_path / "token",
         "master-key": f"command:echo 2027-01-05T06:36:26.123+00:00 DEBUG plantedstderr >&2; echo {master_key}",
-        "init": tmp_path / "Seeded.csv",
+        "init": seed,
+        "s3-endpoint": f"file://{tmp_path}/s3",
         "init-parameter": "Password=plantedparameter",
         "trigger-exec": "on",
         "log-level": "debug",
@@ -158,6 +166,8 @@ def test_no_secret_and_no_item_is_in_the_archive(own_cluster, tmp_path):
     client, where = cluster.client(), ["--data-dir", cluster.data_dir]
     table = tables.create(client, StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"})
     client.update_contributor_insights(TableName=table, ContributorInsightsAction="ENABLE")
+    imported = definition | {"TableName": "Imported"}
+    client.import_table(S3BucketSource={"S3Bucket": "files"}, InputFormat="DYNAMODB_JSON", TableCreationParameters=imported)
     hook = Webhook(lambda event: (500, json.dumps({"errorMessage": json.dumps(event)})))
     try:
         for name, *handler in (("echo", "--exec", "cat >&2; exit 1 # plantedcommand"), ("hook", "--webhook", hook.url + "/plantedpath")):
@@ -167,13 +177,14 @@ def test_no_secret_and_no_item_is_in_the_archive(own_cluster, tmp_path):
         tables.refusal(client.put_item, TableName=table, Item={"pk": {"S": "a"}, "v": {"SS": ["plantedset", "plantedset"]}})
         tables.refusal(client.scan, TableName=table, FilterExpression="plantedexpression ==")
         tables.refusal(client.execute_statement, Statement="SELECT * FROM absent WHERE pk = 'plantedstatement'")
-        logged = ("plantedkey", "plantedstderr", "plantedseed", "trigger hook: ")
+        logged = ("plantedkey", "plantedstderr", "plantedseed", "Imported failed: ", "trigger hook: ")
         wait_until(lambda: all(one in cluster.log_path(1).read_text() for one in logged), cluster.log_tail)
         files, missing = collect(tmp_path, *where)
     finally:
         hook.close()
     assert not missing and "ExecuteStatement" in files["node-1/requests.json"]
-    assert "trigger echo: [redacted]" in files["node-1/log.txt"] and "trigger echo: [redacted]" in files["node-1/stator.log"]
+    for log in (files["node-1/log.txt"], files["node-1/stator.log"]):
+        assert "trigger echo: [redacted]" in log and "Imported failed: [redacted]" in log
     assert [(name, line) for name, text in files.items() for line in text.splitlines() if "planted" in line or master_key in line] == []
 
 
