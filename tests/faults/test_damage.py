@@ -95,6 +95,7 @@ def test_a_process_alone_refuses_what_is_damaged_and_names_the_file(own_server, 
         answer = raw_http.call(server.port, "GetItem", {"TableName": table, "Key": {"pk": {"S": key}}, "ConsistentRead": True})
         refused += answer.status == 500
         assert answer.status == 500 or answer.json()["Item"] == item, key
+        assert answer.status != 500 or "see the server's log" in answer.json()["message"]
     assert 0 < refused < ITEMS / 2
     wait_until(lambda: damaged.name in server.log_path.read_text(), "the log names the file")
     assert server.metric("stator_storage_damage_total") > 0

@@ -398,6 +398,7 @@ TEST_F(GatewayTest, GivesUpAfterTheDeadlineAndItsGrace) {
   EXPECT_GE(std::chrono::steady_clock::now(), before + milliseconds(40));
   EXPECT_EQ(response->status, 500);
   EXPECT_THAT(response->body, HasSubstr("com.amazonaws.dynamodb.v20120810#InternalServerError"));
+  EXPECT_THAT(response->body, HasSubstr("not answered in time"));
   execution.done(FakeDispatcher::answer());  // too late: dropped
   dispatcher_.answer_at_once = true;
   ASSERT_TRUE(c.send(http_request("POST", "/", R"({"Text":"next"})", kEcho)));
