@@ -127,7 +127,7 @@ class BatchReader {
       if (!count) return model::Failure(data_file_error(file, count.error()));
       // A model of NoSQL Workbench is a data file even of those of its tables that have no items.
       if (*count == 0 && !planned_.definition.origin.starts_with(file + ":"))
-        note_(spdlog::level::warn, file + ": the file has no items for the table " + planned_.definition.name);
+        note_(spdlog::level::warn, file + ": the file has no items");
       counts.push_back(*count);
     }
     if (const std::string text = repeated_.note(); !text.empty())
@@ -304,7 +304,11 @@ model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, co
                                                      const client::TableDescription& description, const std::stop_token& stop,
                                                      const SeedTaker& take) {
   client::BatchWriter writer(planned.definition.name, description.keys);
-  const auto counts = BatchReader(planned, description, stop).read([&](std::span<const imports::Record> batch) {
+  // `stator cluster start` prints the warnings that have this field.
+  const auto note = [&](spdlog::level::level_enum level, const std::string& text) {
+    log_load_note(level, level == spdlog::level::warn ? text + " table=" + planned.definition.name : text);
+  };
+  const auto counts = BatchReader(planned, description, stop, note).read([&](std::span<const imports::Record> batch) {
     std::vector<client::BatchWriter::Entry> entries;
     for (const imports::Record& record : batch) {
       entries.push_back(writer.entry_of(record));

@@ -230,6 +230,14 @@ def test_dates_and_decimals_are_read_as_the_options_say(stator, own_server, proj
         assert items == [{"id": {"S": "a"}, "placed": {"S": placed}, "total": {"N": total}}]
 
 
+def test_a_local_cluster_reads_dates_as_told_and_warns_of_an_empty_file(own_cluster, project):
+    project.write({"template.yaml": stack(), "Orders.csv": "id,placed\na,03/04/2024\n", "Orders.jsonl": ""})
+    cluster = own_cluster(nodes=1, start=False)
+    started = cluster.launch("--init", project.folder, "--init-dates", "day-first")
+    assert "Orders.jsonl: the file has no items" in started.stdout + started.stderr
+    assert cluster.client().scan(TableName="Orders")["Items"] == [{"id": {"S": "a"}, "placed": {"S": "2024-04-03"}}]
+
+
 def test_a_refusal_names_the_misspelt_property(project):
     properties = indexes(ByCity="city")
     properties["GlobalSecondaryIndex"] = properties.pop("GlobalSecondaryIndexes")

@@ -18,6 +18,8 @@ model::Result<void, std::string> check_init_files(const ClusterState& state, boo
   set_init_parameters(config, state.setting("init-parameter"));
   set_init_functions(config, state.setting("init-function"));
   set_init_text_columns(config, state.setting("init-text"));
+  set_init_dates(config, state.setting("init-dates"));
+  set_init_decimal(config, state.setting("init-decimal"));
   const auto plan = read_init_plan(config, environment_variable);
   if (!plan && required) return model::Failure("init: " + plan.error() + "; no node was started, and no setting was stored");
   if (!plan) {
