@@ -200,14 +200,14 @@ def test_any_key_has_its_own_database_by_every_route(tmp_path):
     keys = ["not used", "not needed", "not", "a,b", "a/b", "a", "a/20260101/b", "held- a", "a\tb", "clé", "k" * 200 + "1", "k" * 200 + "2"]
     with shared_server() as server:
         for key in keys:
-            client = boto3.client("dynamodb", "us east", endpoint_url=server.endpoint, aws_access_key_id=key, aws_secret_access_key="any")
+            client = boto3.client("dynamodb", "local", endpoint_url=server.endpoint, aws_access_key_id=key, aws_secret_access_key="any")
             assert client.scan(TableName="Music")["Count"] == 5, key
             client.put_item(TableName="Music", Item=SONG)
             encoded = urllib.parse.quote(key, safe="")
             presigned = f"/?X-Amz-Credential={encoded}%2F20260101%2Fus-east-1%2Fdynamodb%2Faws4_request"
             for path in (f"/databases/{encoded}", presigned):
                 headers = {name: value for name, value in raw_http.headers_for("Scan").items() if name != "Authorization"}
-                server.request("POST", path, {"TableName": "Music"}, **headers)
+                assert server.request("POST", path, {"TableName": "Music"}, **headers).json()["Count"] == 6, path
             assert command(tmp_path, "reset", "--endpoint-url", server.endpoint, key=key).returncode == 0
             assert client.scan(TableName="Music")["Count"] == 5, key
             client.put_item(TableName="Music", Item=SONG)
