@@ -6,6 +6,7 @@
 #include <chrono>
 #include <stop_token>
 
+#include "model/backoff.h"
 #include "model/text.h"
 #include "os/retry.h"
 #include "server/settings/aws_settings.h"
@@ -27,7 +28,7 @@ class ShardPacer {
   // The shard has a backlog, so only what refusals have added to the pause remains.
   void note_full_page() { due_ -= shortest_pause(); }
   void note_refusal() {
-    pause_ = std::min(2 * pause_, 8 * shortest_pause());
+    pause_ = model::Backoff<Clock::duration>(pause_, 8 * shortest_pause()).after(1);
     due_ = Clock::now() + pause_;
   }
 
