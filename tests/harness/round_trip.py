@@ -250,9 +250,7 @@ class RoundTrip:
 
     def restore_by_api(self, send: Send, arn: str) -> None:
         wait_until(lambda: call(send, "ListBackups")["BackupSummaries"], "the new server lists the backup")
-        # The table's own key stays behind in its cluster.
-        key = {"SSESpecificationOverride": {"Enabled": True}} if self.expected.settings["encrypted"] else {}
-        call(send, "RestoreTableFromBackup", TargetTableName=BY_API, BackupArn=arn, **key)
+        call(send, "RestoreTableFromBackup", TargetTableName=BY_API, BackupArn=arn)
         self.compare(send, BY_API, "RestoreTableFromBackup", NOT_RESTORED_BY_API)
 
     def export_and_import(self, send: Send) -> None:
