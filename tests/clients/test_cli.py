@@ -11,6 +11,7 @@ import pytest
 
 from harness import raw_http, tables
 from harness.server import BINARY, Server
+from harness.shared_server import shared_server
 from harness.waiting import DEADLINE_S
 
 
@@ -21,10 +22,11 @@ def run(*arguments):
     )
 
 
-@pytest.mark.parametrize("args", [[], ["--in-memory", "--dev", "--database-per-key"]], ids=["one-database", "per-key"])
-def test_each_start_logs_the_build(own_server, args):
+def test_each_start_logs_the_build(own_server):
     line = f"starting build={run('--version').stdout.split()[1]}\n"
-    assert own_server(args=args).log_path.read_text().count(line) == 1
+    assert own_server().log_path.read_text().count(line) == 1
+    with shared_server() as shared:
+        assert shared.log_path.read_text().count(line) == 1
 
 
 def test_a_start_that_fails_at_its_data_folder_logs_the_build(tmp_path):

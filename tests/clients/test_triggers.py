@@ -174,7 +174,7 @@ def test_the_last_error_quotes_only_the_message_of_a_response(stator, streamed, 
     try:
         name = create(streamed, "--webhook", f"http://127.0.0.1:{urlsplit(fails.url).port}/hooks/s3cret")
         put(stator, streamed, "a")
-        wait_until(lambda: status(stator, name)["last_error"], "the failure is reported")
+        wait_until(lambda: "status 404" in status(stator, name)["last_error"], "the failure is reported")
         assert status(stator, name)["last_error"] == "the webhook answers with status 404" + shown
     finally:
         fails.close()

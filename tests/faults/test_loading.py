@@ -6,6 +6,7 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import subprocess
 import tarfile
 import threading
@@ -245,7 +246,8 @@ def test_an_interrupted_restore_is_completed_by_a_server_that_uses_the_same_arch
     restore[-1] = own_server().endpoint
     refused = stator(*restore, code=1).stderr
     assert "--id, repeated for each of these tables" in refused
-    oldest = [table.split()[1] for table in refused.split("\nTable ")[1:]]
+    histories = [re.findall(r"^  (\S+/\d+) ", table, re.MULTILINE) for table in refused.split("\nTable ")[1:]]
+    oldest = [min(ids, key=lambda one: one.partition("/")[2]) for ids in histories]
     stator(*restore, "--id", oldest[0], "--id", oldest[1])
 
 
