@@ -13,6 +13,7 @@
 #include "model/flat_message.h"
 #include "model/index_kinds.h"
 #include "model/limits.h"
+#include "model/table_fields.h"
 #include "schemas/metadata.capnp.h"
 
 namespace stator::model {
@@ -156,11 +157,9 @@ void write_extras(const Table& table, schemas::Extras::Builder out) {
 
 // Whether the record needs the part that only some tables have.
 bool has_extras(const Table& table) {
-  return table.on_demand != OnDemandLimits{} || table.warm != WarmThroughput{} ||
-         table.time_to_live != TimeToLive{} || !table.local_indexes.empty() || !table.global_indexes.empty() ||
-         table.next_index_number != 1 || table.index_of || !table.kms_key.empty() ||
-         table.table_class_changed != Stamp{} || !table.streams.empty() || table.deleted != Stamp{} ||
-         table.archived || table.delivered || table.restore || table.replication || table.journal;
+  Table head;
+  copy_table_fields(table, kRecordHead, head);
+  return head != table;
 }
 
 void write_table(const Table& table, schemas::Table::Builder out) {

@@ -10,6 +10,7 @@
 #include "api/regions/followed_settings.h"
 #include "api/regions/replica_scaling.h"
 #include "model/assert.h"
+#include "model/table_fields.h"
 
 namespace stator::api {
 namespace {
@@ -17,15 +18,8 @@ namespace {
 constexpr std::string_view kNeedsAgreement =
     "Attempt to change a resource which is still in use: The regions of the global table have not agreed on this change";
 
-model::Throughput units_of(const model::Throughput& throughput) {
-  model::Throughput units;
-  units.read_units = throughput.read_units;
-  units.write_units = throughput.write_units;
-  return units;
-}
-
 model::Table replicated_settings_of(const model::Table& table) {
-  model::Table settings = settings_of(table);
+  model::Table settings = model::carried_table(settings_of(table), model::kAgreed);
   const auto drop_inherited = [](auto& owner) {
     owner.throughput.read_units = 0;
     owner.on_demand.read_units = 0;
@@ -33,8 +27,6 @@ model::Table replicated_settings_of(const model::Table& table) {
   };
   drop_inherited(settings);
   std::ranges::for_each(settings.global_indexes, drop_inherited);
-  settings.table_class = model::TableClass::kUnset;
-  settings.streams.clear();
   return settings;
 }
 
@@ -67,8 +59,6 @@ void follow_indexes(const model::Table& settings, model::Stamp now, model::Table
     table.global_indexes.push_back(std::move(index));
     table.status = model::TableStatus::kUpdating;
   }
-  table.attribute_definitions = settings.attribute_definitions;
-  table.next_index_number = settings.next_index_number;
 }
 
 // Keys are regional. The region checked the name of its own when it promised.
@@ -126,31 +116,14 @@ void follow_membership(const Definition& next, const Replica& self, model::Table
 }  // namespace
 
 model::Table settings_of(const model::Table& table) {
-  model::Table settings;
-  settings.name = table.name;
-  settings.key = table.key;
-  settings.attribute_definitions = table.attribute_definitions;
-  settings.billing_mode = table.billing_mode;
-  settings.throughput = units_of(table.throughput);
-  settings.on_demand = table.on_demand;
-  settings.warm = table.warm;
-  settings.table_class = table.table_class;
-  settings.time_to_live = table.time_to_live;
-  settings.local_indexes = table.local_indexes;
-  settings.next_index_number = table.next_index_number;
-  if (!table.kms_key.empty()) settings.kms_key = kManagedKey;
+  model::Table settings = model::carried_table(table, model::kNewReplica);
+  if (!settings.kms_key.empty()) settings.kms_key = kManagedKey;
+  settings.streams.clear();
   if (const model::Stream* stream = table.client_stream(); stream && stream->on())
     settings.streams = {{model::Stamp{1'000}, stream->view, {}}};
-  for (model::GlobalIndex index : table.global_indexes) {
-    if (index.status == model::TableStatus::kDeleting) continue;
-    index.id = {};
-    index.status = model::TableStatus::kActive;
-    index.backfilling = false;
-    index.allocating_until = {};
-    index.built.clear();
-    index.throughput = units_of(index.throughput);
-    settings.global_indexes.push_back(std::move(index));
-  }
+  std::erase_if(settings.global_indexes, [&](const model::GlobalIndex& index) {
+    return table.find_global(index.number)->status == model::TableStatus::kDeleting;
+  });
   return settings;
 }
 
@@ -193,8 +166,7 @@ void follow_definition(const TableView& tables, const Definition* previous, cons
 
   if (table.billing_mode != settings.billing_mode && settings.billing_mode == model::BillingMode::kPayPerRequest)
     table.last_update_to_on_demand = now;
-  table.billing_mode = settings.billing_mode;
-  table.time_to_live = settings.time_to_live;
+  model::copy_table_fields(settings, model::kEveryReplica, table);
   follow_indexes(settings, now, table);
   follow_encryption(tables, settings, overrides.kms_key, overrides.key_revision > applied, now, table);
   if (overrides.class_revision > applied) table.table_class = overrides.table_class;

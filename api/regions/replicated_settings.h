@@ -1,9 +1,5 @@
-// Which settings of a table belong to its definition, and how a region's table follows a definition. Pure.
-//
-//   replicated   keys, indexes, time to live, billing mode, write capacity and its scaling, whether a KMS key is used
-//   inherited    read capacity and its scaling, warm throughput, table class, the stream's view: a new replica or index starts
-//                with the source's, and each region changes its own
-//   regional     everything else
+// How a region's table follows a definition. model/table_fields.h says which settings are replicated, and which are only
+// inherited: a new replica or index starts with the source's, and each region changes its own. Read capacity is inherited. Pure.
 #pragma once
 
 #include <optional>

@@ -23,6 +23,7 @@
 #include "cli/data/progress_bar.h"
 #include "cli/data/restore_sink.h"
 #include "cli/data/temporary_files.h"
+#include "model/table_fields.h"
 #include "net/http/gzip.h"
 #include "os/durable_file.h"
 #include "server/output/terminal.h"
@@ -93,15 +94,10 @@ class LinesSink final : public ItemSink {
 
 // What --into makes: the keys and indexes, on demand.
 model::Table keys_and_indexes(const model::Table& source) {
-  model::Table table;
+  model::Table table = model::carried_table(source, model::kRestoreInto);
   table.name = source.name;
   table.uuid = source.uuid + "-0";  // so that --all does not take this table, which lacks settings, for one that it has restored
-  table.key = source.key;
-  table.attribute_definitions = source.attribute_definitions;
   table.billing_mode = model::BillingMode::kPayPerRequest;
-  table.local_indexes = source.local_indexes;
-  table.global_indexes = source.global_indexes;
-  table.next_index_number = source.next_index_number;
   for (model::GlobalIndex& index : table.global_indexes) index.throughput = {};
   return table;
 }

@@ -1,10 +1,17 @@
-"""The check that whatever the tests store, restores (harness/stored_tables.py), checked itself."""
+"""The check that whatever the tests store, restores (harness/stored_tables.py), checked itself, and the list in model/table_fields.h."""
 
 import functools
+import json
 
 import pytest
-from harness import raw_http, round_trip, stored_tables, tables
+from harness import commands, raw_http, round_trip, stored_tables, tables
 from harness import server as servers
+from harness.dev_routes import post
+from harness.owned import ended_after
+from harness.regions import EAST, WEST, Region, add_replica, pair
+from harness.service_proxy import ServiceProxy, refusing
+from harness.table_copy import TableCopy
+from harness.table_fields import carriers_of_settings, settings_lost_by
 from harness.vector_tables import vector, vector_index
 from harness.waiting import wait_until
 
@@ -12,6 +19,7 @@ pytestmark = pytest.mark.no_round_trip
 ITEM = {"pk": {"S": "a"}, "group": {"S": "g"}, "rank": {"S": "1"}}
 BILLING_MODES = ["PAY_PER_REQUEST", "PROVISIONED"]
 NOT_IN_BACKUPS = {"ResourcePolicy", "GlobalTableSourceArn", "GlobalTableSettingsReplicationMode"}
+EXPIRY = {"TimeToLiveSpecification": {"Enabled": True, "AttributeName": "expires"}}
 
 
 def filled_table(client):
@@ -62,6 +70,94 @@ def table_with_every_setting(billing):
     }
 
 
+def settings_at(server, name="settings"):
+    send = functools.partial(raw_http.call, server.port)
+    describe = functools.partial(round_trip.call, send, "DescribeTable", TableName=name)
+    wait_until(lambda: round_trip.is_active(describe()["Table"]), f"{name} is ACTIVE")
+    return round_trip.read_settings(send, describe()["Table"])
+
+
+def create_with_every_setting(server, billing):
+    """Returns the table's settings."""
+    client = server.client()
+    client.create_table(**table_with_every_setting(billing))
+    client.update_time_to_live(TableName="settings", **EXPIRY)
+    return settings_at(server)
+
+
+def check_carried(carrier, original, found):
+    """Exactly the settings that the list does not give to `carrier` must differ."""
+    lost = set(settings_lost_by(carrier))
+    if original["billing"] == "PAY_PER_REQUEST":
+        lost.discard("billing")  # a table that loses its mode gets this one
+    if "capacity" in lost:
+        for settings in (original, found):
+            settings["indexes"] = {name: [keys, projection] for name, (keys, projection, _) in settings["indexes"].items()}
+    assert {name for name in original if found[name] != original[name]} == lost
+
+
+def test_the_tests_see_every_declared_setting(own_server):
+    server = own_server()
+    plain = settings_at(server, tables.create(server.client()))
+    full = create_with_every_setting(server, "PROVISIONED")
+    declared = {setting for setting, _ in carriers_of_settings()}
+    assert declared == set(full) - {"vector indexes"}, "read_settings() in harness/round_trip.py must read each setting"
+    assert {name for name in declared if full[name] == plain[name]} == set(), "table_with_every_setting() must set each one"
+
+
+@pytest.mark.parametrize("billing", BILLING_MODES)
+def test_restores_carry_the_declared_settings(own_server, request, tmp_path, billing):
+    source = own_server(args=["--archive", tmp_path / "archive"])
+    original, client = create_with_every_setting(source, billing), source.client()
+    arn = client.create_backup(TableName="settings", BackupName="one")["BackupDetails"]["BackupArn"]
+    wait_until(lambda: client.list_backups()["BackupSummaries"][0]["BackupStatus"] == "AVAILABLE", "the backup is complete")
+    client.restore_table_from_backup(TargetTableName="by-api", BackupArn=arn)
+    check_carried("kRestoreTable", dict(original), settings_at(source, "by-api"))
+    # A server that cannot load tables gets them through DynamoDB's requests, which are written by other code.
+    for can_load in (True, False):
+        target = own_server()
+        proxy = ServiceProxy(target)
+        request.addfinalizer(proxy.end)
+        proxy.handlers["BeginLoad"] = refusing("UnknownOperationException")
+        restore = ["restore", "--from", tmp_path / "archive", "--endpoint-url", (target if can_load else proxy).endpoint]
+        for carrier, name, words in [("kRestoreAll", "settings", ["--all"]), ("kRestoreInto", "new", ["--backup", arn, "--into", "new"])]:
+            done = commands.run(*restore, *words)
+            assert done.returncode == 0, done.stdout
+            check_carried(carrier, dict(original), settings_at(target, name))
+
+
+def test_a_new_replica_carries_the_declared_settings(request):
+    with ended_after(request) as regions:
+        regions += [Region(EAST), Region(WEST)]
+        for region in regions:
+            region.start()
+        pair(*regions)
+        original = create_with_every_setting(regions[0], "PAY_PER_REQUEST")
+        add_replica(regions[0].client(), "settings", WEST)
+        check_carried("kNewReplica", original, settings_at(regions[1]))
+
+
+def test_a_copy_carries_the_declared_settings_and_names_the_others(own_server, tmp_path):
+    source, target = own_server(), own_server()
+    original = create_with_every_setting(source, "PROVISIONED")
+    output = TableCopy(tmp_path, "settings", source.endpoint, target.endpoint).run()
+    check_carried("kTableCopy", original, settings_at(target))
+    words = {"billing": "created on demand", "encrypted": "encryption key"}
+    # Every description has a warm throughput, whether or not anybody has set one.
+    assert {name for name in settings_lost_by("kTableCopy") if words.get(name, name) not in output} == {"warm throughput"}
+
+
+@pytest.mark.parametrize("billing", BILLING_MODES)
+def test_a_reset_brings_back_every_setting(own_server, tmp_path, billing):
+    original = create_with_every_setting(own_server(), billing)
+    (tmp_path / "tables.json").write_text(json.dumps(table_with_every_setting(billing) | EXPIRY))
+    server = own_server(args=["--dev", "--init", tmp_path / "tables.json"])
+    assert settings_at(server) == original
+    server.client().update_table(TableName="settings", TableClass="STANDARD")
+    assert post(server, "/reset") == (200, {"tables": 1})
+    assert settings_at(server) == original
+
+
 @pytest.mark.parametrize("billing", BILLING_MODES)
 def test_a_table_with_every_setting_survives(own_server, tmp_path, billing):
     """The sample of other tests' tables may have none with a rare setting."""
@@ -69,8 +165,7 @@ def test_a_table_with_every_setting_survives(own_server, tmp_path, billing):
     client = server.client()
     fields = set(client.meta.service_model.operation_model("CreateTable").input_shape.members)
     assert fields.difference(*map(table_with_every_setting, BILLING_MODES)) <= NOT_IN_BACKUPS, "add the new field to the table"
-    client.create_table(**table_with_every_setting(billing))
-    client.update_time_to_live(TableName="settings", TimeToLiveSpecification={"Enabled": True, "AttributeName": "expires"})
+    create_with_every_setting(server, billing)
     client.put_item(TableName="settings", Item=ITEM | {"sk": {"S": "b"}, "v": vector(1, 2)})
     round_trip.RoundTrip(stored_tables.source_of(server, server.port), "settings").run()
 

@@ -22,6 +22,7 @@ from typing import Any
 
 from harness import raw_http
 from harness.server import BINARY, Server
+from harness.table_fields import settings_lost_by
 from harness.waiting import DEADLINE_S, wait_until
 
 Json = dict[str, Any]
@@ -29,8 +30,6 @@ Send = Callable[[str, Json], raw_http.Answer]
 # An item that expires so soon may be gone from one copy and not from another.
 EXPIRY_MARGIN_S = 600
 BY_API, IMPORTED, BUCKET = "round-trip-by-api", "round-trip-imported", "round-trip"
-# DynamoDB's restores leave these to be set again.
-NOT_RESTORED_BY_API = ("stream", "time to live", "tags", "deletion protection", "class", "warm throughput")
 VECTOR_DEFINITION = ("VectorAttribute", "Dimensions", "DistanceFunction", "SearchSchema", "Projection")
 SEARCHED_VALUES_MAX = 20  # of a vector index's HASH attribute
 TOP_K, COMPARED_RESULTS = 100, 20
@@ -245,13 +244,13 @@ class RoundTrip:
             command = [BINARY, "restore", "--from", folder / "backup", "--all", "--endpoint", target.endpoint, *key]
             done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, env=env, check=False)
             assert done.returncode == 0, f"restore --all: {done.stdout}{done.stderr}"
-            self.compare(send, self.name, "restore --all")
+            self.compare(send, self.name, "restore --all", settings_lost_by("kRestoreAll"))
         target.log_path.unlink()
 
     def restore_by_api(self, send: Send, arn: str) -> None:
         wait_until(lambda: call(send, "ListBackups")["BackupSummaries"], "the new server lists the backup")
         call(send, "RestoreTableFromBackup", TargetTableName=BY_API, BackupArn=arn)
-        self.compare(send, BY_API, "RestoreTableFromBackup", NOT_RESTORED_BY_API)
+        self.compare(send, BY_API, "RestoreTableFromBackup", settings_lost_by("kRestoreTable"))
 
     def export_and_import(self, send: Send) -> None:
         """Of the restored table, which is known to be equal. An import refuses items that an index leaves out, so it gets none."""

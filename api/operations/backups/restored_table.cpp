@@ -10,6 +10,7 @@
 #include "api/operations/shared/table_description.h"
 #include "api/operations/shared/vector_definition.h"
 #include "model/index_kinds.h"
+#include "model/table_fields.h"
 
 namespace stator::api {
 namespace {
@@ -133,7 +134,6 @@ void set_index_billing(model::Table& table) {
       index.on_demand = {};
       if (index.throughput.write_units == 0) index.throughput = table.throughput;
     }
-    index.throughput = {index.throughput.read_units, index.throughput.write_units, {}, {}, 0};
   }
 }
 
@@ -148,27 +148,10 @@ Result<void> set_encryption(const TableView& tables, const RestoreRequest& reque
 
 Result<model::Table> make_table(const TableView& tables, const RestoreRequest& request, const model::Table& source,
                                 model::Stamp stamp) {
-  // What is not copied here does not come back: streams, time to live, tags, protection, the table's class.
-  model::Table table;
+  model::Table table = model::carried_table(source, model::kRestoreTable);
   table.name = request.target;
   table.status = model::TableStatus::kCreating;
   table.created = stamp;
-  table.key = source.key;
-  table.attribute_definitions = source.attribute_definitions;
-  table.billing_mode = source.billing_mode;
-  table.throughput = {source.throughput.read_units, source.throughput.write_units, {}, {}, 0};
-  table.on_demand = source.on_demand;
-  table.kms_key = source.kms_key;
-  table.local_indexes = source.local_indexes;
-  table.global_indexes = source.global_indexes;
-  table.next_index_number = source.next_index_number;
-  for (model::GlobalIndex& index : table.global_indexes) {
-    index.id = {};
-    index.status = model::TableStatus::kActive;
-    index.backfilling = false;
-    index.allocating_until = {};
-    index.built.clear();
-  }
   if (auto done = set_billing(request, stamp, table); !done) return Failure(std::move(done).error());
   auto local =
       choose_indexes(source, request.local_indexes, table.local_indexes, [](const RestoredIndex&, model::LocalIndex&) {});

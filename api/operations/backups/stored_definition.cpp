@@ -10,6 +10,7 @@
 #include "api/validation.h"
 #include "model/limits.h"
 #include "model/server_tags.h"
+#include "model/table_fields.h"
 
 namespace stator::api {
 namespace {
@@ -88,11 +89,6 @@ bool has_sound_settings(const model::Table& table) {
          std::ranges::all_of(table.global_indexes, has_stored_capacity<model::GlobalIndex>);
 }
 
-// The times of changes, and the decreases that were used up, belong to the old table.
-model::Throughput units_only(const model::Throughput& throughput) {
-  return {throughput.read_units, throughput.write_units, {}, {}, 0};
-}
-
 }  // namespace
 
 Result<void> check_stored_definition(const model::Table& table) {
@@ -109,28 +105,13 @@ Result<void> check_stored_definition(const model::Table& table) {
 }
 
 model::Table recreated_table(const model::Table& stored, model::Stamp now) {
-  model::Table table;
-  table.key = stored.key;
-  table.attribute_definitions = stored.attribute_definitions;
-  table.billing_mode = stored.billing_mode;
+  model::Table table = model::carried_table(stored, model::kRestoreAll);
   if (table.billing_mode == model::BillingMode::kPayPerRequest) table.last_update_to_on_demand = now;
-  table.throughput = units_only(stored.throughput);
-  table.on_demand = stored.on_demand;
-  table.warm = stored.warm;
-  table.table_class = stored.table_class;
-  table.deletion_protection = stored.deletion_protection;
-  table.kms_key = stored.kms_key;
-  table.tags = model::without_loader_tags(stored.tags);
-  table.local_indexes = stored.local_indexes;
-  table.global_indexes = stored.global_indexes;
-  table.next_index_number = stored.next_index_number;
-  for (model::GlobalIndex& index : table.global_indexes) {
-    index.id = {};
-    index.throughput = units_only(index.throughput);
-  }
+  table.tags = model::without_loader_tags(std::move(table.tags));
   // With the time of the restore, it could not be turned off for an hour.
-  if (const model::TimeToLive& expiry = stored.time_to_live; expiry.enabled)
-    table.time_to_live = {expiry.attribute, true, std::clamp(expiry.changed, model::Stamp{1}, now)};
+  table.time_to_live.changed = std::clamp(table.time_to_live.changed, model::Stamp{1}, now);
+  if (!table.time_to_live.enabled) table.time_to_live = {};
+  table.streams.clear();
   if (const model::Stream* stream = stored.client_stream(); stream != nullptr && stream->on())
     begin_stream(table, stream->view, now);
   return table;

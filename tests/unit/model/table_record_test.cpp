@@ -4,6 +4,7 @@
 
 #include "model/byte_order.h"
 #include "model/checksum.h"
+#include "model/table_fields.h"
 #include "tests/unit/model/golden.h"
 
 namespace stator::model {
@@ -85,6 +86,46 @@ TEST(TableRecord, GoldenBytesWithIndexes) {
   auto back = decode_table_record(read_golden("table_record_indexes"));
   ASSERT_TRUE(back.ok());
   EXPECT_EQ(*back, table_with_indexes());
+}
+
+// Backups store the record, so they carry exactly what it does. Each field is set alone, or another could cause the Extras that
+// it needs.
+TEST(TableRecord, EveryFieldIsStored) {
+  Table every = table_with_indexes();
+  every.billing_mode = BillingMode::kPayPerRequest;
+  every.table_class_changed = every.deleted = Stamp{1'700'000'123'456'000};
+  every.index_of = IndexOf{TableId(7), 2};
+  every.streams = {{Stamp{1'000}, StreamView::kOldImage, {}}};
+  every.archived = every.delivered = every.journal = true;
+  every.restore.emplace();
+  every.replication.emplace();
+  Table least;
+  least.key.partition_key.name = "k";
+  const auto check = [&](const char* name, auto field) {
+    Table table = least;
+    table.*field = every.*field;
+    EXPECT_TRUE(table != least) << "give `every` a value for " << name;
+    const auto back = decode_table_record(encode_table_record(table));
+    EXPECT_TRUE(back.ok() && *back == table) << "model/table_record.cpp does not store " << name;
+  };
+#define CHECK_TABLE_FIELD(field, carriers) check(#field, &Table::field)
+  STATOR_TABLE_FIELDS(CHECK_TABLE_FIELD);
+}
+
+TEST(TableFields, ACarrierTakesItsOwnFieldsWithoutTheirHistory) {
+  const Table source = table_with_indexes();
+  Table expected;
+  expected.key = source.key;
+  expected.attribute_definitions = source.attribute_definitions;
+  expected.local_indexes = source.local_indexes;
+  expected.next_index_number = source.next_index_number;
+  GlobalIndex& index = expected.global_indexes.emplace_back(source.global_indexes[0]);
+  index.id = {};
+  index.status = TableStatus::kActive;
+  index.backfilling = false;
+  index.built.clear();
+  EXPECT_EQ(carried_table(source, kRestoreInto), expected);
+  EXPECT_EQ(carried_table(source, kRestoreTable).throughput, (Throughput{5, 6}));
 }
 
 TEST(TableRecord, WhenTheClassChanged) {
