@@ -9,19 +9,17 @@ this shows what waits for what, not the figures of a real volume. Needs wrk (dep
 import argparse
 import contextlib
 import dataclasses
-import importlib
 import json
 import pathlib
 import statistics
 from typing import Any
 
-from comparison import data, in_turns, load, shared, work
+from comparison import in_turns, load, shared, work
+from comparison.cold import ITEM_BYTES, TABLE, Node, start_node
 from comparison.options import at_least
 from comparison.process import run_script, say
 from comparison.statistic import Sample, median_with_margin, middle
 
-ITEM_BYTES = 1000
-TABLE = work.table(ITEM_BYTES)
 KEY = {"pk": {"S": work.KEY}}
 
 
@@ -46,25 +44,6 @@ CASES = [
     Case("BatchGetItem of 100, one at a time", request("BatchGetItem", RequestItems={TABLE: {"Keys": [KEY] * 100}}), alone=True),
     Case("PutItem of an existing item", work.dynamodb("put", ITEM_BYTES)),
 ]
-
-
-@dataclasses.dataclass(frozen=True)
-class Node:
-    server: Any
-    disk: Any
-
-
-def start_node(stack: contextlib.ExitStack, binary: pathlib.Path, options: argparse.Namespace) -> Node:
-    disk = importlib.import_module("harness.cold_disk").ColdDisk(stack.enter_context(shared.scratch_folder()) / "disk")
-    server = stack.enter_context(shared.serving(binary, [f"--cores={options.cores}", "--memory=512MB", "--scrub-rate=0"]))
-    caller = data.Caller(server.port)
-    data.create(caller, TABLE)
-    data.fill_table(caller, ITEM_BYTES, options.items)
-    server.stop()
-    server.env = disk.environment
-    server.start()
-    load.wrk(load.target_of(server), CASES[0].templates, in_turns.load_of(options, options.items))  # opens the table files
-    return Node(server, disk)
 
 
 def measure(case: Case, nodes: dict[str, Node], options: argparse.Namespace) -> str:
@@ -100,7 +79,7 @@ def main() -> None:
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
         binaries = {"baseline": options.baseline.resolve(), "this": shared.BINARY}
-        nodes = {name: start_node(stack, binary, options) for name, binary in binaries.items()}
+        nodes = {name: start_node(stack, binary, options.cores, options.items) for name, binary in binaries.items()}
         rows = [measure(case, nodes, options) for case in CASES]
         peaks = {name: shared.memory_bytes(node.server.pid, "VmHWM") >> 20 for name, node in nodes.items()}
     print("| Request | Per second | Ratio | p50, ms | Disk reads per request |", "| --- | ---: | ---: | ---: | ---: |", *rows, sep="\n")

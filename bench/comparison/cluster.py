@@ -7,6 +7,7 @@ import dataclasses
 import functools
 import json
 import pathlib
+from typing import Any
 
 from comparison import data, in_turns, load, peers, shared, tables, work
 from comparison.process import Failed, Process, say
@@ -24,21 +25,36 @@ TITLES = {
 }
 
 
-def start_stator(chosen: argparse.Namespace, folder: pathlib.Path, stack: contextlib.ExitStack, partitions: int) -> dict[str, in_turns.Runner]:
-    """Returns a runner for each way in which clients reach the cluster."""
-    cluster = shared.cluster(folder / f"stator{partitions}", NODES, chosen.binary, ["--partitions-per-table", str(partitions), *chosen.flags])
+def start_nodes(stack: contextlib.ExitStack, binary: pathlib.Path, folder: pathlib.Path, partitions: int, *flags: str, items: int = 0) -> Any:
+    """Returns the harness's Cluster, which has in_turns.TABLE with that many items."""
+    cluster = shared.cluster(folder / f"stator{partitions}", NODES, binary, ["--partitions-per-table", str(partitions), *flags])
     stack.callback(cluster.end)
     cluster.start()
-    data.create(data.Caller(cluster.node(1)["port"]), in_turns.TABLE)
+    caller = data.Caller(cluster.node(1)["port"])
+    data.create(caller, in_turns.TABLE)
     cluster.wait_until_whole()
-    nodes, endpoint = cluster.state()["nodes"], cluster.state()["endpoint"]
+    data.fill_table(caller, in_turns.SIZE, items)
+    return cluster
+
+
+def target_of(cluster: Any, port: int, *more_ports: int) -> load.Target:
+    """The processor time is that of all the cluster's processes."""
+    processes = [*cluster.state()["nodes"], cluster.state()["endpoint"]]
 
     def processor_seconds() -> float:
         cluster.check()
-        return sum(shared.processor_seconds(process["pid"]) for process in [*nodes, endpoint])
+        return sum(shared.processor_seconds(process["pid"]) for process in processes)
 
-    def runner(port: int, *more_ports: int) -> in_turns.Runner:
-        return in_turns.runner(load.Target(port, processor_seconds, more_ports), in_turns.PUTS)
+    return load.Target(port, processor_seconds, more_ports)
+
+
+def start_stator(chosen: argparse.Namespace, folder: pathlib.Path, stack: contextlib.ExitStack, partitions: int) -> dict[str, in_turns.Runner]:
+    """Returns a runner for each way in which clients reach the cluster."""
+    cluster = start_nodes(stack, chosen.binary, folder, partitions, *chosen.flags)
+    nodes, endpoint = cluster.state()["nodes"], cluster.state()["endpoint"]
+
+    def runner(*ports: int) -> in_turns.Runner:
+        return in_turns.runner(target_of(cluster, *ports), in_turns.PUTS)
 
     def to_leader(settings: load.Load) -> Sample:
         return runner(cluster.node(cluster.leader_of(in_turns.TABLE))["port"])(settings)

@@ -23,9 +23,9 @@ Samples = dict[str, list[Sample]]
 Runner = Callable[[load.Load], Sample]
 
 
-def add_options(parser: argparse.ArgumentParser) -> None:
+def add_options(parser: argparse.ArgumentParser, seconds: int = 5) -> None:
     parser.add_argument("--rounds", type=at_least(1), default=5, help="rounds of each (default: 5)")
-    parser.add_argument("--seconds", type=at_least(1), default=5, help="seconds a round (default: 5)")
+    parser.add_argument("--seconds", type=at_least(1), default=seconds, help=f"seconds a round (default: {seconds})")
     parser.add_argument("--connections", type=at_least(1), default=32, help="wrk's connections (default: 32)")
 
 
@@ -52,8 +52,8 @@ def filled(settings: Mapping[str, Mapping[str, Any]], items: int = STORED_KEYS) 
         yield servers
 
 
-def runner(target: load.Target, templates: list[work.Template]) -> Runner:
-    return lambda settings: load.sample_of(load.wrk(target, templates, settings))
+def runner(target: load.Target, templates: list[work.Template], keys: str = "uniform") -> Runner:
+    return lambda settings: load.sample_of(load.wrk(target, templates, settings, keys))
 
 
 def runners(servers: Mapping[str, Any], templates: list[work.Template]) -> dict[str, Runner]:
