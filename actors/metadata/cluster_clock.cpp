@@ -49,6 +49,7 @@ bool ClusterClock::adjust() {
   const int64_t steady = static_cast<int64_t>(steady_micros()), wall = static_cast<int64_t>(os::system_clock_micros());
   const int64_t right = clocks.right_time(wall, steady);
   set_wall_clock(right, steady);
+  set_median_clock(clocks.median_time(wall, steady), right);
   // A clock that the peers reject right after the start has stamped nothing, so its correction is no jump.
   const std::vector<model::TimeSpan>& runs = clock_runs_.runs();
   if (right != wall && runs.size() == 1 && runs.front().to.micros < runs.front().from.micros + kFirstContactMicros)

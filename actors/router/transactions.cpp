@@ -94,6 +94,7 @@ struct Transactions::Run {
   model::Stamp begun;
   Clock::time_point retries_until;  // after a conflict, or a change between the rounds of a read
   uint32_t attempts = 0;
+  bool judge_waits = false;  // an earlier kJudge has objected to a lock, so later ones wait for the item instead
 
   std::shared_ptr<const api::TransactionNames> names;  // of this attempt
   std::vector<std::vector<uint32_t>> groups;
@@ -195,7 +196,8 @@ api::Result<void> Transactions::begin(const api::RequestPtr& request, const net:
   run->context.batch = nullptr;
   run->located = std::move(*located);
   run->transaction = context.request_id;
-  run->begun = {wall_clock_micros()};
+  // The oldest transaction gets a contended item. By this node's own clock, its transactions might never become the oldest.
+  run->begun = {median_clock_micros()};
   run->retries_until = std::min(context.deadline, Clock::now() + (run->writes() ? kTransactionRetryMax : kTransactionReadMax));
   if (run->writes()) {
     if (const std::string& token = run->typed().token; !token.empty()) {
@@ -242,6 +244,7 @@ void Transactions::attempt(const RunPtr& run, RequestBatch* batch) {
     const os::MutexLock lock(run->mutex);
     if (run->writes()) {
       const bool retries = run->attempts < kTransactionAttemptsMax && Clock::now() < run->retries_until;
+      run->judge_waits |= run->writing && run->writing->was_refused_by_judge();
       run->writing.emplace(run->names, run->located->items, run->groups, run->context.repeated, retries);
       sends = run->writing->begin();
     } else {
@@ -281,6 +284,7 @@ void Transactions::send_actions(const RunPtr& run, const TransactionSend& send, 
   auto step = cluster::step_of_actions(send, run->names, run->parts(), members);
   step->region = run->request->region;
   step->digest = run->digest;
+  if (send.phase == TransactionPhase::kJudge && run->judge_waits) step->handles_conflicts = false;
   step->body = run->context.body;
   std::vector<std::string> keys;
   for (const uint32_t i : members) keys.push_back(run->located->items[i].key);

@@ -26,6 +26,7 @@ namespace detail {
 // The process' time, seen from its steady clock: as the wall clock was at the start, until somebody looks again. One for
 // the process, as the clocks are.
 inline std::atomic<int64_t> wall_from_steady_micros{static_cast<int64_t>(os::system_clock_micros() - steady_micros())};
+inline std::atomic<int64_t> median_from_wall_micros{0};
 }  // namespace detail
 
 // Microseconds since 1970. Any thread.
@@ -36,6 +37,14 @@ inline uint64_t wall_clock_micros() {
 // It is `wall` now, at `steady`; both in microseconds. Any thread.
 inline void set_wall_clock(int64_t wall, int64_t steady) {
   detail::wall_from_steady_micros.store(wall - steady, std::memory_order_relaxed);
+}
+
+// The median of the nodes' clocks, for times that are compared with other nodes' to less than a second. It may go back.
+inline uint64_t median_clock_micros() {
+  return wall_clock_micros() + static_cast<uint64_t>(detail::median_from_wall_micros.load(std::memory_order_relaxed));
+}
+inline void set_median_clock(int64_t median, int64_t wall) {
+  detail::median_from_wall_micros.store(median - wall, std::memory_order_relaxed);
 }
 
 }  // namespace stator::actors

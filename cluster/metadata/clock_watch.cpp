@@ -33,7 +33,11 @@ bool ClockWatch::astray(int64_t own_wall, int64_t steady) const {
 }
 
 int64_t ClockWatch::right_time(int64_t own_wall, int64_t steady) const {
-  if (distances_.size() < 2 || !astray(own_wall, steady)) return own_wall;
+  return astray(own_wall, steady) ? median_time(own_wall, steady) : own_wall;
+}
+
+int64_t ClockWatch::median_time(int64_t own_wall, int64_t steady) const {
+  if (distances_.size() < 2) return own_wall;
   const Span right = middle();
   return std::clamp(own_wall - steady, right.low, right.high) + steady;
 }

@@ -43,6 +43,8 @@ class ClockWatch {
   // What time it is: what the own clock shows, or, where that is astray, the nearest that the median allows. One peer alone
   // is no better than the own clock.
   int64_t right_time(int64_t own_wall, int64_t steady) const;
+  // That nearest time, even if the own clock is not astray. The nodes therefore agree on it more closely.
+  int64_t median_time(int64_t own_wall, int64_t steady) const;
 
  private:
   struct Span {

@@ -75,6 +75,7 @@ class TransactionAttempt {
   // Set once. Steps that were sent with the end need no answer.
   const std::optional<TransactionEnd>& end() const { return end_; }
   api::Result<api::BatchAnswer> take_answer();
+  bool was_refused_by_judge() const { return home_.state == StepState::kRefused; }
 
  private:
   enum class State : uint8_t { kPreparing, kDeciding, kGivingUp, kCanceling, kCommitting, kOver };

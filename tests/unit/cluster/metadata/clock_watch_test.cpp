@@ -108,6 +108,15 @@ TEST(ClockWatch, TheRightTimeIsTheOwnClocksUnlessThatIsAstray) {
   EXPECT_EQ(watch.right_time(kWall - 3600 * kSecond, kSteady + 7), kWall + 7 - 100) << "it goes on";
 }
 
+TEST(ClockWatch, TheMedianTimeAlsoCorrectsASmallError) {
+  Clocks clocks;
+  clocks.heard(model::NodeId(2), kWall - 100, kSteady);
+  EXPECT_EQ(clocks.watch().median_time(kWall + 800'000, kSteady), kWall + 800'000) << "either may be wrong";
+  clocks.heard(model::NodeId(3), kWall + 100, kSteady);
+  EXPECT_EQ(clocks.watch().median_time(kWall + 800'000, kSteady), kWall + 100);
+  EXPECT_EQ(clocks.watch().median_time(kWall, kSteady), kWall);
+}
+
 TEST(ClockWatch, TheMedianFollowsPeersThatChangeAndGo) {
   Clocks watch;
   const auto median = [&] { return watch.right_time(kWall + 3600 * kSecond, kSteady) - kWall; };
