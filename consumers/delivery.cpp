@@ -172,7 +172,6 @@ Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook
   delivery.taken = !failure;
   delivery.status = reply->status;
   delivery.problem = failure.value_or("");
-  if (failure && reply->status >= 300) delivery.message = webhook_message(reply->body, webhook.host + webhook.path);
   delivery.said = std::move(reply->body);
   return delivery;
 }

@@ -19,7 +19,6 @@ struct Delivery {
   std::vector<size_t> sent = {};  // of an event that was not taken: the places of records that were
   bool truncated = false;         // the command printed more than `said` holds
   std::string errors = {};        // the last 4 KiB of its stderr, if that is captured (Recipient::environment)
-  std::string message = {};       // from a webhook's failed response. It may quote an item, so it is not logged
   int status = 0;                 // of the webhook's response; 0: there was none
 };
 

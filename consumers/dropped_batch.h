@@ -11,10 +11,9 @@ namespace stator::consumers {
 
 struct DropCause {
   std::string problem;
-  bool too_old = false;     // otherwise no retries are left
-  int64_t calls = 0;        // of the handler, for this batch
-  int status = 0;           // of the webhook's last response, or 0
-  std::string quoted = {};  // what the group's last error adds to `problem`: that response's message
+  bool too_old = false;  // otherwise no retries are left
+  int64_t calls = 0;     // of the handler, for this batch
+  int status = 0;        // of the webhook's last response, or 0
 };
 
 struct DroppedBatch {

@@ -2,7 +2,6 @@
 #include "consumers/lambda_event.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "api/json_fields.h"
 #include "model/text.h"
@@ -56,30 +55,6 @@ std::string without_old_image(const api::json::Value& record) {
   }
   out.end_object();
   return json;
-}
-
-std::string webhook_message(std::string_view body, std::string_view url) {
-  constexpr size_t kMaskedWordMin = 4;
-  api::json::Parser parser;
-  const auto json = parser.parse(body);
-  std::string text;
-  body = without_blanks(body);
-  if (json.ok() && body.starts_with('{')) {
-    for (const char* name : {"message", "error", "detail"}) {
-      if (text.empty()) text = api::json::text_field(*json, name).value_or("");
-    }
-  } else if (body.find_first_of("<{[") != 0 && simdjson::validate_utf8(body)) {
-    text = without_blanks(body.substr(0, body.find('\n')));
-  }
-  // A URL may be a secret, and a response of status 404 often repeats it, with its punctuation escaped in one way or another.
-  for (size_t begin = 0, end = 0; begin < url.size(); begin = end + 1) {
-    for (end = begin; end < url.size() && std::isalnum(static_cast<unsigned char>(url[end])) != 0;) ++end;
-    const std::string_view word = url.substr(begin, end - begin);
-    if (word.size() < kMaskedWordMin) continue;
-    for (size_t at = text.find(word); at != std::string::npos; at = text.find(word, at))
-      text.replace(at, word.size(), word.size(), '*');
-  }
-  return as_one_line(std::move(text));
 }
 
 std::optional<std::string> webhook_failure(const net::HttpReply& reply) {

@@ -25,10 +25,6 @@ std::string without_old_image(const api::json::Value& record);
 // Why a webhook's reply is a failure, as one line. Nothing: it is a success.
 std::optional<std::string> webhook_failure(const net::HttpReply& reply);
 
-// The message in the body of a failed response, as one line: the first line of plain text, or a usual field of a JSON object.
-// Pages and other fields are left out, since frameworks repeat the event in them, and the words of `url` are masked.
-std::string webhook_message(std::string_view body, std::string_view url);
-
 // The sequence numbers that {"batchItemFailures":[{"itemIdentifier":"..."}]} names. `among_logs`: the text is a command's output,
 // in which a report may be one line among others. After an error, which says what is wrong, the whole event has failed.
 model::Result<std::vector<std::string>, std::string> read_failure_report(std::string_view text, bool among_logs);

@@ -314,16 +314,14 @@ void ShardConsumer::hand_on(const Records& all) {
     }
     const std::string& problem = delivery->problem;
     if (problem.empty()) continue;
-    const std::string quoted = delivery->message.empty() ? "" : ": " + delivery->message;
-    report(problem + quoted, {.failures = 1});
+    report(problem, {.failures = 1});
     if (options.bisects && records.size() > 1) {
       const auto middle = records.begin() + static_cast<std::ptrdiff_t>(records.size() / 2);
       hand_on(Records(records.begin(), middle));
       if (!stopped()) hand_on(Records(middle, records.end()));
       return;
     }
-    if (options.retries >= 0 && failures >= options.retries)
-      return give_up(records, {problem, false, failures + 1, status, quoted});
+    if (options.retries >= 0 && failures >= options.retries) return give_up(records, {problem, false, failures + 1, status});
     if (failures++ == 0) warn(problem + "; trying again");
     if (!back_off(*records.front(), failures, backoff.next()) || !confirm_options()) return;
   }
@@ -379,7 +377,7 @@ void ShardConsumer::give_up(const Records& records, const DropCause& cause) {
   }
   log_loss(std::to_string(records.size()) + " records are given up, from " + records.front()->sequence + " to " +
            records.back()->sequence + ": " + problem);
-  if (count_loss(problem + cause.quoted, {.given_up = records.size()})) done(records);
+  if (count_loss(problem, {.given_up = records.size()})) done(records);
 }
 
 void ShardConsumer::done(const Records& records) {

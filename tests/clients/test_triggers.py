@@ -5,7 +5,6 @@ import json
 import subprocess
 import threading
 import urllib.request
-from urllib.parse import urlsplit
 
 import pytest
 from harness import tables
@@ -143,7 +142,7 @@ def test_a_hook_that_hangs_holds_up_nobody_else(stator, streamed, create, hook):
 
 
 def test_failures_are_told_and_given_up_elsewhere(stator, streamed, create, hook):
-    fails = Webhook(lambda event: (500, "no such song") if "bad" in names(event["Records"]) else (200, ""))
+    fails = Webhook(lambda event: (500 if "bad" in names(event["Records"]) else 200, ""))
     try:
         options = ["--bisect", "--retries", "1", "--on-failure", hook.url]
         name = create(streamed, "--webhook", fails.url, *options)
@@ -151,31 +150,9 @@ def test_failures_are_told_and_given_up_elsewhere(stator, streamed, create, hook
         wait_until(lambda: fails.names() == ["a", "b"], "the others have come")
         wait_until(lambda: hook.names() == ["bad"], "the destination has the one that failed")
         told = status(stator, name)
-        assert (told["given_up"], told["last_error"]) == (1, "the webhook answers with status 500: no such song")
-        assert "status 500" in stator.log_path.read_text() and "no such song" not in stator.log_path.read_text()
+        assert (told["given_up"], told["last_error"]) == (1, "the webhook answers with status 500")
         assert told["failures"] >= 2
         assert "status 500" in run(stator, "stream", "groups", streamed).stdout
-    finally:
-        fails.close()
-
-
-@pytest.mark.parametrize(
-    ("body", "shown"),
-    [
-        ("no\tdatabase\r\nTraceback", ": no database"),
-        ('{"message": "Route POST:%2Fhooks%2Fs3cret not found", "input": "item"}', ": Route POST:%2F*****%2F****** not found"),
-        ('{"detail": [{"input": "item"}]}', ""),
-        ("<html>item</html>", ""),
-    ],
-    ids=["text", "secret-url", "echo", "page"],
-)
-def test_the_last_error_quotes_only_the_message_of_a_response(stator, streamed, create, body, shown):
-    fails = Webhook(lambda _event: (404, body))
-    try:
-        name = create(streamed, "--webhook", f"http://127.0.0.1:{urlsplit(fails.url).port}/hooks/s3cret")
-        put(stator, streamed, "a")
-        wait_until(lambda: "status 404" in status(stator, name)["last_error"], "the failure is reported")
-        assert status(stator, name)["last_error"] == "the webhook answers with status 404" + shown
     finally:
         fails.close()
 
