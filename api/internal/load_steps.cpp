@@ -154,7 +154,8 @@ Evaluation BeginLoad::evaluate(const TableView& tables, const Request& request, 
           .error;
   }
   model::Table table = recreated_table(asked.table, stamp);
-  // A key that is disabled still locks the items.
+  // A key that was disabled or removed here still locks the items.
+  if (auto unlocked = check_encryption_key(tables, request.region, table); !unlocked) return std::move(unlocked).error();
   auto key = choose_encryption_key(tables, request.region, key_after_move(tables, table.kms_key, stamp), stamp);
   if (!key) return std::move(key).error();
   table.kms_key = std::move(*key);

@@ -20,6 +20,7 @@ from harness.mock_http import MockHttpServer
 from harness.request_samples import LOADED_ROWS, STORED_DEFINITION
 from harness.server import BINARY
 from harness.waiting import DEADLINE_S, wait_until
+from harness.wall_clock import WallClock
 
 # Release 903f72e stored these items, and wrote the archive. Its statements did not check all names.
 ODD_ARCHIVE = pathlib.Path(__file__).parents[1] / "data/archives/odd-items-903f72e.tar.gz"
@@ -173,6 +174,30 @@ def test_the_name_of_a_key_that_never_was_a_lock_is_kept(old, own_server, tmp_pa
     new = own_server()
     assert "its key" not in stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", new.endpoint).stderr
     assert key_of(new.client(), "secret") == "in-aws"
+
+
+def test_a_name_that_is_no_key_of_the_new_cluster_is_replaced(old, own_server, tmp_path):
+    _, backup = back_up_with_key(old, "alias/in-aws")
+    old.kill()
+    new = own_server(args=["--archive", str(tmp_path / "archive")])
+    Access(new).run("kms", "create", "--alias", "other")
+    wait_until(lambda: new.client().list_backups()["BackupSummaries"], "the backup is listed")
+    assert "in-aws does not exist on this server" in stator("backup", "restore", backup, "copy", "--endpoint", new.endpoint).stderr
+
+
+def test_a_removed_key_still_locks_its_backup_after_the_waiting_period(old, tmp_path):
+    Access(old).run("kms", "create", "--alias", "old")
+    back_up_with_key(old, "alias/old")
+    old.client().delete_table(TableName="secret")
+    Access(old).run("kms", "remove", "old", "--days", "7")
+    old.stop()
+    clock = WallClock(tmp_path, 1)
+    clock.set(f"+{8 * 86400}")
+    old.env = os.environ | clock.environment()
+    old.start()
+    refused = stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", old.endpoint, code=1).stderr
+    assert "KMSInvalidStateException" in refused
+    assert "secret" not in old.client().list_tables()["TableNames"]
 
 
 def test_a_backup_of_a_lost_cluster_is_restored_without_its_key(old, own_server, tmp_path):

@@ -63,7 +63,7 @@ Result<RestoreSource> RestoreBackupRequest::find_source(const TableView& tables,
         missing_record(tables, {model::DocumentKind::kBackup, backup.id}, decode_backup, backup_not_found(backup.arn).error));
   if (found->status != BackupRecord::Status::kAvailable) return backup_in_use("Backup is being created: " + backup.arn);
   // A key that was removed here keeps the backup locked, even if a copy of this data folder made it.
-  if (model::Table& table = found->table; found->foreign && is_key_id(table.kms_key) && !locked_by(tables, table))
+  if (model::Table& table = found->table; found->foreign && !locked_by(tables, table))
     table.kms_key = key_after_move(tables, table.kms_key, now);
   return RestoreSource{found->table, {found->id, found->table.name, found->table.uuid, found->moment(), 0}};
 }
