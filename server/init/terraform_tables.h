@@ -8,7 +8,7 @@
 namespace stator::server {
 
 inline constexpr char kNoTerraformTable[] = "it has no aws_dynamodb_table. Plan the configuration that has the tables";
-inline constexpr char kSeveralTerraformPlans[] = "it has a list or a series of plans or states: put each into its own file";
+inline constexpr char kSeveralTerraformPlans[] = "it has a list, or more than one plan or state: put each into its own file";
 
 // Whether the text looks like such JSON with a table in it.
 bool mentions_terraform_json(std::string_view text);

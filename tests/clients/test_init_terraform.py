@@ -131,7 +131,7 @@ def test_a_file_that_cannot_be_used_is_named(tmp_path, name, content, reason, re
 def test_a_file_of_several_plans_is_explained(tmp_path, form):
     project = Project(tmp_path).write({"plan.json": form.format(json.dumps(PLAN))})
     for path in (".", "plan.json"):
-        assert "it has a list or a series of plans or states: put each into its own file" in project.error(path)
+        assert "it has a list, or more than one plan or state: put each into its own file" in project.error(path)
 
 
 @pytest.mark.parametrize("source", ["restore_source_name", "restore_source_table_arn", "restore_backup_arn"])
