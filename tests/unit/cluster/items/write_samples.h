@@ -130,6 +130,7 @@ Command step() {
   const api::TransactionNames names{kOwnAttempt, kOwnAttempt, kOwnAttempt, {kNow}, "Tab", key()};
   auto request = api::new_step(kPhase, std::make_shared<const api::TransactionNames>(names), {{"Tab", key(), {kNow}}});
   if (request->has_clients_parts()) {
+    request->handles_conflicts = true;
     request->locks.clear();
     request->parts = {request->reads() ? request_of("GetItem", "{" + key_fields() + "}") : request_of("PutItem", put_body())};
   }
