@@ -23,6 +23,7 @@ constexpr std::string_view kShowsNoCertificate = "ends the TLS handshake without
 constexpr auto kConnectionSymptoms = std::to_array<ConnectionSymptom>({
     {"certificate has expired", ConnectionFault::kExpiredCertificate, "shows a certificate that has expired"},
     {"alert certificate expired", ConnectionFault::kExpiredCertificate, "rejects its peer's certificate, which has expired"},
+    {"not yet valid", ConnectionFault::kExpiredCertificate, "shows a certificate that is not valid yet by its peer's clock"},
     {"issuer certificate", ConnectionFault::kForeignCertificate, kShowsForeignCertificate},
     {"signed certificate", ConnectionFault::kForeignCertificate, kShowsForeignCertificate},
     {"certificate signature failure", ConnectionFault::kForeignCertificate, kShowsForeignCertificate},
@@ -31,6 +32,7 @@ constexpr auto kConnectionSymptoms = std::to_array<ConnectionSymptom>({
     {"tls: connection reset", ConnectionFault::kNoCertificate, kShowsNoCertificate},
     {"dns", ConnectionFault::kOther, ""},
     {"connection refused", ConnectionFault::kRefused, "refuses connections"},
+    {"no route to host", ConnectionFault::kSilent, ""},
     {"timed out", ConnectionFault::kSilent, "is silent"},
     {"heartbeats", ConnectionFault::kSilent, "is silent"},
     {"is silent", ConnectionFault::kSilent, "is silent"},
@@ -43,6 +45,7 @@ const ConnectionSymptom& find_connection_symptom(std::string_view error) {
                                [&](const auto& row) { return lower_error.find(row.words) != std::string::npos; });
 }
 
+// Both sides of a failed handshake blame each other, so the advice must be right on either side.
 std::string_view connection_fault_advice(ConnectionFault fault) {
   switch (fault) {
     case ConnectionFault::kRefused:
@@ -51,13 +54,14 @@ std::string_view connection_fault_advice(ConnectionFault fault) {
       return "Resume the node if it is suspended, or check its machine and the network. If its machine is gone for good, "
              "decommission it.";
     case ConnectionFault::kNoCertificate:
-      return "If the node runs without --cluster-tls, restart it with that setting and --cluster-certs. Otherwise read its log.";
+      return "Find the node that reaches no other; it may be the one that you asked. Give it the others' --cluster-tls and "
+             "--cluster-certs, and restart only that node.";
     case ConnectionFault::kExpiredCertificate:
       return "Renew the certificate; nodes reload it by themselves. Do not restart a node before that: it may be unable to "
              "connect again.";
     case ConnectionFault::kForeignCertificate:
-      return "Install this cluster's authority.crt, node.crt and node.key on the node that has other ones. Then restart only "
-             "that node.";
+      return "Find the node that reaches no other; it may be the one that you asked. Give it the others' authority.crt, "
+             "node.crt and node.key, and restart only that node.";
     case ConnectionFault::kOther:
       break;
   }

@@ -8,6 +8,8 @@
 
 #include "actors/metadata/membership.h"
 #include "cluster/metadata/agreement.h"
+#include "monitoring/connection_fault.h"
+#include "monitoring/repeated_error.h"
 
 namespace stator::actors {
 namespace {
@@ -188,6 +190,10 @@ void Bootstrap::try_to_join(const JobStep& step) {
   link_->call_address(seed, cluster::kIdentify, {}, kJoinCallTimeout, [this, seed, step](const LinkAnswer& identified) {
     if (!identified.ok()) {
       unreachable_.set(net::to_string(seed) + ": " + identified.error().text);
+      if (is_rejected_certificate(monitoring::classify_connection_error(identified.error().text))) {
+        static monitoring::RepeatedError error;
+        error.log("this node cannot join; check its --cluster-certs: {}", *unreachable_.get());
+      }
       return step.fail(*unreachable_.get());
     }
     unreachable_.set({});

@@ -87,7 +87,10 @@ def test_the_reasons_why_a_node_is_down_are_told_apart(nodes, tmp_path):
 
     shutil.copytree(make_secrets(tmp_path / "foreign", "1"), nodes.files(3), dirs_exist_ok=True)
     nodes.launch(3)
-    assert_node_3_is_down(nodes, "it shows a certificate from another authority", "Install this cluster's authority.crt")
+    assert_node_3_is_down(nodes, "it shows a certificate from another authority", "Give it the others' authority.crt")
+    own = f"https://127.0.0.1:{nodes.places[2].admin_port}"
+    from_3 = ["cluster", "status", "--admin", own, "--ca-bundle", nodes.files(3) / "authority.crt", "--admin-token-file", nodes.files(3) / "admin.token"]
+    wait_until(lambda: "it may be the one that you asked" in commands.run(*from_3).stdout, "node 3 does not blame only its peers")
     asked = commands.run("cluster", "status", "--peers", nodes.peers.split(",")[2], "--certs", nodes.secrets).stdout
     assert "certificate verify failed" in asked and "check the certificates" in asked
 
@@ -96,6 +99,17 @@ def test_the_reasons_why_a_node_is_down_are_told_apart(nodes, tmp_path):
     nodes.settings[3] |= {"cluster-tls": None, "cluster-certs": None, "tls-cert": None, "tls-key": None}
     nodes.launch(3)
     assert_node_3_is_down(nodes, "it ends the TLS handshake without showing a certificate", "--cluster-tls")
+
+
+def test_a_new_node_with_a_foreign_certificate_says_why_it_cannot_join(nodes, tmp_path):
+    number = nodes.add_machine()
+    files = shutil.copytree(make_secrets(tmp_path / "foreign", "1"), nodes.files(number), dirs_exist_ok=True)
+    nodes.launch(number)
+    wait_until(lambda: re.search("cannot join.*certificate verify failed", nodes.log(number)), "its log names the cause")
+    admin = ["--admin", f"https://127.0.0.1:{nodes.places[number - 1].admin_port}", "--admin-token-file", files / "admin.token"]
+    status = commands.run("cluster", "status", *admin, "--ca-bundle", files / "authority.crt").stdout
+    assert re.search("is not ready: it has not joined.*certificate verify failed", status), status
+    assert "majority" not in status
 
 
 @contextlib.contextmanager

@@ -29,7 +29,10 @@ std::string unmet_requirements(const NodeView& node) {
 }
 
 bool has_lost_majority(const ClusterView& view) {
-  const auto answers = [](const NodeView& one) { return one.answer.has_value(); };
+  // A node that has not joined a cluster knows nothing about its majority.
+  const auto answers = [](const NodeView& one) {
+    return one.answer && !(one.answer->members.empty() && reports_problem(one, ProblemKind::kNotServing));
+  };
   const auto has_majority = [](const NodeView& one) { return one.answer && one.answer->has_majority; };
   return std::ranges::any_of(view.nodes, answers) && std::ranges::none_of(view.nodes, has_majority);
 }
@@ -85,6 +88,17 @@ Problem unusable_admin_port(const NodeView& node, const std::string& url) {
   return problem;
 }
 
+Problem node_not_ready(const NodeView& node) {
+  const std::string name = node_subject(node.node.id);
+  Problem problem = make_problem(ProblemKind::kNotServing, name, name + " is not ready");
+  if (!node.answer || !node.answer->problems) return problem;
+  for (const Problem& own : *node.answer->problems) {
+    if (own.is(ProblemKind::kNotServing) && own.subject == name && own.text.starts_with(name))
+      problem.reason = "it" + own.text.substr(name.size());
+  }
+  return problem;
+}
+
 void add_process_problems(const ClusterView& view, Problems& problems) {
   if (has_lost_majority(view)) {
     const std::string doubt = view.minority_view ? ", or cut off from here" : "";
@@ -103,7 +117,7 @@ void add_process_problems(const ClusterView& view, Problems& problems) {
       problems.push_back(make_problem(ProblemKind::kNotServing, name, std::move(unmet)));
     } else if ((!one.ready || !one.answer) && !reports_problem(one, ProblemKind::kNoLeader) &&
                !reports_problem(one, ProblemKind::kNodeImpaired)) {
-      problems.push_back(make_problem(ProblemKind::kNotServing, name, name + " is not ready"));
+      problems.push_back(node_not_ready(one));
     }
   }
 }

@@ -47,9 +47,11 @@ std::string job_views_text(const std::vector<JobView>& jobs) {
   std::vector<std::vector<std::string>> rows{{"job", "table", "node", "state", "items/s", "remaining", "limited by"}};
   for (const JobView& job : jobs) {
     const std::string state = job.waits_for && job.state == "running" ? "waiting" : job.state;
+    // A job that makes no progress at all may be waiting for an object store that has not timed out yet.
+    const bool is_limit_known = job.limited_by && (job.limited_by != "machine" || job.items_per_second != 0);
     rows.push_back({job.kind, job.table, std::to_string(job.node), state, std::to_string(job.items_per_second),
                     job.remaining_seconds ? job_time_text(*job.remaining_seconds) : "-",
-                    job.waits_for.value_or(job_limit_text(job.limited_by.value_or("-")))});
+                    job.waits_for.value_or(is_limit_known ? job_limit_text(*job.limited_by) : "-")});
   }
   return "\n" + columns(rows);
 }

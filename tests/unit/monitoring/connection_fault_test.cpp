@@ -16,6 +16,8 @@ TEST(ConnectionFault, ErrorsOfTheLinkAndOfLibcurlAreClassified) {
       {"the handshake timed out", kSilent},
       {"it does not answer heartbeats", kSilent},
       {"a:1 gives no answer: timed out", kSilent},
+      {"No route to host", kSilent},
+      {"TLS: certificate verify failed (SSL routines): certificate is not yet valid", kExpiredCertificate},
       {"the DNS lookup timed out", kOther},
       {"it ended the TLS handshake", kNoCertificate},
       {"Connection reset by peer", kOther},
@@ -32,8 +34,8 @@ TEST(ConnectionFault, AnUnknownErrorIsItsOwnReason) {
   Problem problem = make_problem(ProblemKind::kNodeDown, "node 3", "node 3 is unreachable");
   explain_connection_error("it", "", problem);
   EXPECT_EQ(problem.text_with_reason(), "node 3 is unreachable");
-  explain_connection_error("it", "No route to host", problem);
-  EXPECT_EQ(problem.text_with_reason(), "node 3 is unreachable: No route to host");
+  explain_connection_error("it", "Broken pipe", problem);
+  EXPECT_EQ(problem.text_with_reason(), "node 3 is unreachable: Broken pipe");
   EXPECT_THAT(problem.advice, testing::HasSubstr("Before you restart it"));
 }
 
