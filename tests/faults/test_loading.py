@@ -185,7 +185,8 @@ def test_a_name_that_is_no_key_of_the_new_cluster_is_replaced(old, own_server, t
     assert "in-aws does not exist on this server" in stator("backup", "restore", backup, "copy", "--endpoint", new.endpoint).stderr
 
 
-def test_a_removed_key_still_locks_its_backup_after_the_waiting_period(old, tmp_path):
+def test_a_removed_key_still_locks_its_backup_after_the_waiting_period(own_server, tmp_path):
+    old = own_server(args=["--archive", str(tmp_path / "archive")], data_dir=tmp_path / "data")
     Access(old).run("kms", "create", "--alias", "old")
     back_up_with_key(old, "alias/old")
     old.client().delete_table(TableName="secret")

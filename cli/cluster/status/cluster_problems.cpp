@@ -31,7 +31,7 @@ std::string unmet_requirements(const NodeView& node) {
 bool has_lost_majority(const ClusterView& view) {
   // A node that has not joined a cluster knows nothing about its majority.
   const auto answers = [](const NodeView& one) {
-    return one.answer && !(one.answer->members.empty() && reports_problem(one, ProblemKind::kNotServing));
+    return one.answer && !(one.answer->cluster_id.empty() && reports_problem(one, ProblemKind::kNotServing));
   };
   const auto has_majority = [](const NodeView& one) { return one.answer && one.answer->has_majority; };
   return std::ranges::any_of(view.nodes, answers) && std::ranges::none_of(view.nodes, has_majority);
@@ -93,7 +93,7 @@ Problem node_not_ready(const NodeView& node) {
   Problem problem = make_problem(ProblemKind::kNotServing, name, name + " is not ready");
   if (!node.answer || !node.answer->problems) return problem;
   for (const Problem& own : *node.answer->problems) {
-    if (own.is(ProblemKind::kNotServing) && own.subject == name && own.text.starts_with(name))
+    if (own.is(ProblemKind::kNotServing) && own.text.starts_with(name + " ") && own.text != problem.text)
       problem.reason = "it" + own.text.substr(name.size());
   }
   return problem;

@@ -71,8 +71,9 @@ constexpr Row kRows[] = {
   // usual locked    unlocked deleting deleted global leaving strong  retry throttled full split late
   {"transaction: lock", step<Phase::kLock>, Needs::kNothing, "lock",
     "ok    ~conflict ~ok      gone     gone    ok     gone    invalid -     throttled full moved gone"},
+  // It reports the conflict as the reason of the item, but neither waits nor refuses the step.
   {"transaction: judge", step<Phase::kJudge>, Needs::kNothing, "",
-    "-     -         -        gone     gone    -      gone    invalid -     -         full moved gone"},
+    "-     conflict  conflict gone     gone    -      gone    invalid -     -         full moved gone"},
   {"transaction: decide", step<Phase::kDecide>, Needs::kNothing, "global item local record size stream ttl",
     "ok    ~conflict ~ok      gone     gone    ok     gone    invalid -     throttled full moved -"},
   {"transaction: commit", step<Phase::kCommit>, Needs::kOwnLock, "global item local lock size stream ttl",
