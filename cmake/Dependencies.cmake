@@ -46,6 +46,7 @@ stator_need_package(PkgConfig "pkg-config")
 stator_need_module(DEFLATE libdeflate)
 stator_need_module(EDIT libedit)  # GNU readline's licence would extend to the program.
 stator_need_module(XXHASH libxxhash)
+stator_need_module(ISAL libisal)
 stator_need_module(ZSTD libzstd)
 
 find_path(HNSWLIB_INCLUDE_DIR hnswlib/hnswlib.h)

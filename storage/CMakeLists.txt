@@ -2,5 +2,5 @@
 set(STATOR_TOGETHER vectors/)
 set(STATOR_FILE_NAMES kFirst kLast)
 stator_library(stator_storage HEADERS core DEPS stator_cluster stator_os stator_raft leveldb::leveldb
-               Threads::Threads ${CMAKE_DL_LIBS})
+               PkgConfig::ISAL Threads::Threads ${CMAKE_DL_LIBS})
 target_include_directories(stator_storage SYSTEM PRIVATE ${HNSWLIB_INCLUDE_DIR})
