@@ -166,7 +166,8 @@ void Bootstrap::answer_bootstrap(const std::string& body, net::Reply reply) {
 std::string Bootstrap::why_not_joined() const {
   if (const auto refusal = refusal_.get(); !refusal->empty()) return "has not been admitted to the cluster: " + *refusal;
   const auto unreachable = unreachable_.get();
-  return "has not joined a cluster yet. Form a new one with `stator cluster init`, or check --join and --cluster-certs" +
+  return "has not joined a cluster yet. If no node has data, form a new one with `stator cluster init`. Otherwise check that "
+         "the other nodes run, and check --join and --cluster-certs" +
          (unreachable->empty() ? std::string() : " (" + *unreachable + ")");
 }
 

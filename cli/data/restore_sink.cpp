@@ -61,15 +61,10 @@ class TableSink final : public ItemSink {
   TableSink& operator=(const TableSink&) = delete;
 
   SinkResult create() {
-    auto created = client_.call("CreateTable", archive::create_table_body(filled_));
-    const bool key_missing = !created && created.error().message.find("kms.model.NotFoundException") != std::string::npos;
-    if (key_missing) {
-      filled_.kms_key = api::kManagedKeyAlias;
-      created = client_.call("CreateTable", archive::create_table_body(filled_));
-    }
-    if (!created) return model::Failure("CreateTable: " + created.error().message);
+    // A key that is not found is not replaced, because CreateTable does not tell a foreign key from one that was removed here.
+    if (auto created = call("CreateTable", archive::create_table_body(filled_)); !created) return created;
     incomplete_ = true;
-    tell_what_stays_behind(table_.name, table_, key_missing);
+    tell_what_stays_behind(table_.name, table_, /*key_replaced=*/false);
     // A server that has no keys at all accepts any name, and DynamoDB's API cannot list keys.
     if (api::is_key_id(filled_.kms_key))
       tell_about_table(table_.name, "its key " + filled_.kms_key + " locks it only if `stator kms list` shows that key");

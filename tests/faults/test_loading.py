@@ -160,12 +160,13 @@ def test_a_key_that_is_gone_is_named_and_replaced(old, own_server, tmp_path, has
     key = access.user("operator", [allow("dynamodb:*" if may_restore else ["dynamodb:CreateTable", "dynamodb:DescribeTable"])])
     if has_keys:
         access.run("kms", "create", "--alias", "other")
-    told = stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", access.server.endpoint, key=key).stderr
-    assert "Contributor Insights" in told
-    if has_keys or may_restore:
+    is_refused = has_keys and not may_restore  # CreateTable would say the same of a key that was removed here
+    told = stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", access.server.endpoint, key=key, code=int(is_refused)).stderr
+    assert ("NotFoundException" if is_refused else "Contributor Insights") in told
+    if may_restore:
         assert f"its key {gone} does not exist on this server" in told
         assert key_of(access.client(key), "secret") != gone
-    else:  # CreateTable accepts any name there
+    elif not is_refused:  # CreateTable accepts any name there
         assert f"its key {gone} locks it only if" in told
 
 
@@ -183,6 +184,18 @@ def test_a_name_that_is_no_key_of_the_new_cluster_is_replaced(old, own_server, t
     Access(new).run("kms", "create", "--alias", "other")
     wait_until(lambda: new.client().list_backups()["BackupSummaries"], "the backup is listed")
     assert "in-aws does not exist on this server" in stator("backup", "restore", backup, "copy", "--endpoint", new.endpoint).stderr
+
+
+def test_an_alias_of_the_new_cluster_locks_the_restored_table(old, own_server, tmp_path):
+    _, backup = back_up_with_key(old, "alias/same")
+    old.kill()
+    new = own_server(args=["--archive", str(tmp_path / "archive")])
+    Access(new).run("kms", "create", "--alias", "same")
+    wait_until(lambda: new.client().list_backups()["BackupSummaries"], "the backup is listed")
+    stator("backup", "restore", backup, "copy", "--endpoint", new.endpoint)
+    Access(new).run("kms", "disable", "same")
+    wait_until(lambda: describe(new.client(), "copy")["TableStatus"] == "INACCESSIBLE_ENCRYPTION_CREDENTIALS", "the table is locked")
+    assert "DisabledException" in stator("backup", "restore", backup, "second", "--endpoint", new.endpoint, code=1).stderr
 
 
 def test_a_removed_key_still_locks_its_backup_after_the_waiting_period(own_server, tmp_path):

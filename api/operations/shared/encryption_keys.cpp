@@ -83,8 +83,9 @@ bool is_key_id(std::string_view stored) {
 }
 
 std::string key_after_move(const TableView& tables, const std::string& stored, model::Stamp now) {
-  const bool must_exist = is_key_id(stored) || (!stored.empty() && any_key(tables));
-  return must_exist && !find_encryption_key(tables, stored, now) ? std::string(kManagedKey) : stored;
+  if (stored.empty() || (!is_key_id(stored) && !any_key(tables))) return stored;
+  const auto key = find_encryption_key(tables, stored, now);
+  return key ? key->id : std::string(kManagedKey);
 }
 
 std::optional<access::EncryptionKeyRecord> locked_by(const TableView& tables, const model::Table& table) {

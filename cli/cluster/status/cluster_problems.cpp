@@ -29,10 +29,12 @@ std::string unmet_requirements(const NodeView& node) {
 }
 
 bool has_lost_majority(const ClusterView& view) {
+  const auto answers = [](const NodeView& one) { return one.answer.has_value(); };
   // A node that has not joined a cluster knows nothing about its majority.
-  const auto answers = [](const NodeView& one) {
-    return one.answer && !(one.answer->cluster_id.empty() && reports_problem(one, ProblemKind::kNotServing));
+  const auto has_not_joined = [](const NodeView& one) {
+    return reports_problem(one, ProblemKind::kNotServing) && one.answer->cluster_id.empty();
   };
+  if (view.data_dir.empty() && std::ranges::all_of(view.nodes, has_not_joined)) return false;
   const auto has_majority = [](const NodeView& one) { return one.answer && one.answer->has_majority; };
   return std::ranges::any_of(view.nodes, answers) && std::ranges::none_of(view.nodes, has_majority);
 }
