@@ -204,7 +204,7 @@ def test_an_exported_folder_is_read_by_init_and_import(stator, own_server, tmp_p
     before = definitions()
     for name in ("my.songs", "Empty"):
         stator("table", "delete", name)
-    assert "warning" not in stator("init", "seed").stderr
+    assert [line for line in stator("init", "seed").stderr.splitlines() if "warning" in line] == ["warning: seed/Empty.jsonl: the file has no items"]
     assert definitions() == before
     for name in ("my.songs", "First", "Second", "Third"):
         assert client.scan(TableName=name)["Items"] == items
