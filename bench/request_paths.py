@@ -7,10 +7,10 @@ Needs wrk: deploy/install bench.
 
 import argparse
 
-from baseline import REQUESTS
 from comparison import in_turns
 from comparison.process import run_script
 
+REQUESTS = {"GetItem": (in_turns.GETS, in_turns.STORED_KEYS), "PutItem": (in_turns.PUTS, in_turns.MANY_KEYS)}
 # Three is the smallest number of cores with which actors take all turns.
 PATHS = {"by actors": {"args": ["--cores", "3"]}, "in place": {"args": ["--cores", "2"]}}
 
