@@ -28,6 +28,13 @@ bool has_stale_entries(const PartitionCall& call, model::Stamp read) {
   return call.table->index_of && read.micros + api::kIndexWriteMicrosMax < wall_clock_micros();
 }
 
+// The ticket with which a call enters a mailbox or a queue of readers. Its request waits from now on.
+os::WorkTicket queued_ticket(const PartitionCall& call) {
+  os::WorkTicket ticket = call.ticket();
+  if (ticket.trace) ticket.begin_wait(os::WorkClock::now());
+  return ticket;
+}
+
 api::Failure entries_came_late() { return api::service_unavailable("The index entries arrived too late", 0); }
 
 // Of a read of a strongly consistent table. Streams and backups are regional.
@@ -89,14 +96,14 @@ struct ChangesRead {
     if (call.trace) call.trace->enter(model::RequestPhase::kIdle, os::WorkClock::now());
     self->streams.changes->when_there((*view)->id(), (*view)->applied() + 1, deadline, [self] {
       ReadCall again = job(self);
-      again.ticket.enter(model::RequestPhase::kQueue, os::WorkClock::now());
+      again.ticket.enter(model::RequestPhase::kQueue, os::WorkClock::now());  // ends the wait, as the trace is dropped
       again.ticket.trace = nullptr;  // a reader that leaves while it waits for records is no sign of overload
       submit_read(*self->streams.readers, std::move(again));
     });
   }
 
   static ReadCall job(const std::shared_ptr<ChangesRead>& self) {
-    return {[self](const api::Error* error) { error ? self->done(api::Failure(*error)) : run(self); }, self->call->ticket()};
+    return {[self](const api::Error* error) { error ? self->done(api::Failure(*error)) : run(self); }, queued_ticket(*self->call)};
   }
 };
 
@@ -173,7 +180,6 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (port->damaged) [[unlikely]] return done(api::internal_error("The partition is damaged on disk; see the server's log"));
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
   if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
-  if (call->trace) call->trace->begin_wait(os::WorkClock::now());
   using Task = api::PartitionTask;
   switch (call->task()) {
     case Task::kIndexWrite:
@@ -282,7 +288,7 @@ void PartitionServer::serve_search(PartitionPort& port, ReadCall search) {
 void PartitionServer::write(const Routes& routes, PartitionPort& port, const PartitionCall& call, WriteCall write,
                             RequestBatch* batch) {
   if (!call.table || !call.table->strong()) [[likely]] {
-    write.ticket = call.ticket();
+    write.ticket = queued_ticket(call);
     return port.write(std::move(write), batch);
   }
   if (!std::holds_alternative<cluster::action::ClientWrite>(write.action)) return write.done(api::consistency_is_changing());
@@ -364,7 +370,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
   if (step.phase == api::TransactionPhase::kDecide || step.phase == api::TransactionPhase::kCommit)
     done = port.upkeep->after_indexes(std::move(done));
   WriteCall write = step_call(call->request, call->keys, std::move(done), call->repeated, call->voucher);
-  write.ticket = call->ticket();
+  write.ticket = queued_ticket(*call);
   port.write(std::move(write), batch);
 }
 
@@ -393,7 +399,6 @@ void PartitionServer::read_here(PartitionPort& port, const std::shared_ptr<const
                                 net::Done done, RequestBatch* batch) {
   STATOR_ASSERT(!call->writes(), "a write goes to the leader");
   if (insights_.on()) done = insights_.counting(call, std::move(done));
-  if (call->trace) call->trace->begin_wait(os::WorkClock::now());
   port.read_here(read_job(port, call, std::move(done)), batch);
 }
 
@@ -430,8 +435,7 @@ struct PartitionServer::ItemsRead {
 
   // Moves this read into a job of its own.
   ReadCall next_job() {
-    os::WorkTicket ticket = call->ticket();
-    ticket.begin_wait(os::WorkClock::now());
+    os::WorkTicket ticket = queued_ticket(*call);
     return {std::move(*this), std::move(ticket)};
   }
 
@@ -514,7 +518,7 @@ ReadCall PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<co
                                    net::Done done, bool synced) {
   if (call->operation().kind() == api::OperationKind::kStream)
     return ChangesRead::job(std::make_shared<ChangesRead>(ChangesRead{items_, streams_, std::move(call), std::move(done)}));
-  os::WorkTicket ticket = call->ticket();
+  os::WorkTicket ticket = queued_ticket(*call);
   const auto voucher = synced ? raft::ReadVoucher{} : call->voucher;  // it is older than what the sync has applied
   return {ItemsRead{*this, port.partition(), port.space(), port.held, std::move(call), std::move(done), synced},
           std::move(ticket), voucher};

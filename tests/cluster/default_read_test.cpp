@@ -2,6 +2,9 @@
 // test plays the other nodes, and the replica of this one.
 #include <gtest/gtest.h>
 
+#include <future>
+#include <thread>
+
 #include "cluster/transactions/transaction_rows.h"
 #include "tests/cluster/router_testing.h"
 
@@ -67,6 +70,28 @@ TEST_F(DefaultReadTest, ALeaderThatWasReplacedDoesNotServeBelowTheFloor) {
   applied_ = 12;
   ASSERT_TRUE(execute("PutItem", cluster::put("a", "1")).ok());
   EXPECT_EQ(get(), (Asked{{2, 12}}));
+}
+
+// Background jobs slow down by these waits, so a read that is not measured would not be protected from them.
+TEST_F(DefaultReadTest, TheWaitForAReaderIsMeasuredOnAFollowerAndOnALeader) {
+  PartitionPort& port = add_replica(applied_ = 10);
+  get();
+  for (const bool serving : {false, true}) {
+    port.serving = serving;
+    asked_nodes_.clear();
+    RequestBatch batch(readers_, false);  // holds the read back until its flush
+    const auto trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
+    const auto served = std::make_shared<std::promise<bool>>();
+    router_->execute(cluster::request_of("GetItem", R"({"TableName":"Tab","Key":{"k":{"S":"a"}}})"),
+                     {.deadline = os::WorkClock::now() + timeout_, .batch = &batch, .trace = trace},
+                     [served](const AnyAnswer& result) { served->set_value(result.ok()); });
+    const auto flush_at = os::WorkClock::now() + std::chrono::milliseconds(3);
+    while (os::WorkClock::now() < flush_at) std::this_thread::yield();
+    batch.flush();
+    EXPECT_TRUE(served->get_future().get());
+    EXPECT_EQ(asked_nodes_, Asked{});
+    EXPECT_GE(trace->longest_wait().count(), 2'000) << "serving: " << serving;
+  }
 }
 
 TEST_F(DefaultReadTest, AWriteThatThisNodeLedCountsAfterItsReplicaHasMovedAway) {
