@@ -378,10 +378,7 @@ void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, con
                                   net::Done done, RequestBatch* batch) {
   auto gathered = std::make_shared<Gather<WrittenPart>>(
       call->batch().parts.size(), [done = std::move(done)](auto parts) mutable { done(answer_of_writes(std::move(parts))); });
-  uint64_t bytes = 0;
-  for (size_t i = 0; i < call->batch().parts.size(); ++i) {
-    if (const auto* part = dynamic_cast<const api::WriteRequest*>(call->batch_part(i).get())) bytes += part->put_bytes();
-  }
+  const bool is_long = is_long_batch(call->batch().parts.size(), [&call](size_t i) { return call->batch_part(i).get(); });
   // Queued one by one, they share a log entry there.
   for (size_t i = 0; i < call->batch().parts.size(); ++i) {
     auto written = [gathered, i](api::Result<api::Answer> result) {
@@ -390,7 +387,7 @@ void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, con
     };
     write(routes, port, *call,
           {cluster::item_action(call->batch_part(i), call->keys[i]), call->remembered_id(call->batch().parts[i]),
-           std::move(written), call->repeated, {}, bytes > kLargeBatchBytes},
+           std::move(written), call->repeated, {}, is_long},
           batch);
   }
 }

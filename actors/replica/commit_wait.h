@@ -15,9 +15,12 @@ class CommitWait {
  public:
   using Clock = std::chrono::steady_clock;
 
+  // While this is true, proposed() ignores its arguments.
+  bool is_timing() const { return timed_index_ != 0; }
+
   // The entries up to `index`, which have `bytes` together, go to the logs now.
   void proposed(raft::Index index, uint64_t bytes, Clock::time_point now) {
-    if (timed_index_ != 0) return;
+    if (is_timing()) return;
     timed_index_ = index;
     began_ = now;
     own_time_ = std::chrono::microseconds(bytes / kBytesPerMicro);

@@ -473,7 +473,7 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
       snapshots_.install(std::move(work));
       continue;
     }
-    if (lead_term_ != 0 && !work.entries.empty()) {
+    if (lead_term_ != 0 && !commit_wait_.is_timing() && !work.entries.empty()) {
       uint64_t bytes = 0;
       for (const raft::Entry& entry : work.entries) bytes += entry.data ? entry.data->size() : 0;
       commit_wait_.proposed(work.entries.back().index, bytes, os::WorkClock::now());
