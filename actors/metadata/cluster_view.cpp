@@ -70,8 +70,10 @@ bool ClusterView::all_peers_have(uint64_t feature) const {
 
 bool ClusterView::fully_replicated() const {
   if (!state() || (metadata.serving && !metadata.complete)) return false;
-  return std::ranges::all_of(
-      replicas.all(), [](const HeldReplicas::Held& held) { return held.port && (!held.port->leads() || held.port->complete); });
+  return std::ranges::all_of(replicas.all(), [](const HeldReplicas::Held& held) {
+    const auto leader = held.port ? held.port->leader_status() : nullptr;
+    return held.port && (!leader || leader->lag.complete);
+  });
 }
 
 cluster::Member ClusterView::self_member() const {

@@ -101,7 +101,7 @@ bool GraphHandover::prepare(const PartitionPort& led, model::NodeId successor) {
   const model::PartitionId partition = led.partition();
   const auto cache = caches_.status(partition, led.space());
   if (!cache || cache->vectors < std::min(kPreparedVectorsMin, caches_.options().graph_min)) return true;
-  const raft::Term term = led.lead_term;
+  const raft::Term term = led.lead_term();
   const os::MutexLock lock(mutex_);
   if (const auto known = outgoing_.find(partition); known != outgoing_.end()) {
     if (!known->second.finished_at) return false;

@@ -191,7 +191,7 @@ double HealthMonitor::follower_lag_seconds() {
   for (const HeldReplicas::Held& here : replicas_.all()) {
     if (!here.port || here.port->leads()) continue;
     const bool leaderless = !leaders_.find(here.partition);
-    const raft::Index applied = here.port->applied, committed = here.port->committed;
+    const raft::Index applied = here.port->applied(), committed = here.port->committed();
     if (!leaderless && applied >= committed) continue;
     const auto earlier = backlogs_.find(here.partition);
     const bool goes_on = earlier != backlogs_.end() && (leaderless || applied < earlier->second.committed);

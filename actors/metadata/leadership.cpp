@@ -131,9 +131,9 @@ void campaign_where_first(const ClusterView& view) {
   if (!state || view.is_reluctant()) return;
   for (const HeldReplicas::Held& here : view.replicas.all()) {
     // A leader that does not serve yet would never get there if elections kept interrupting it.
-    if (!here.port || here.port->leader != 0 || view.leaders.find(here.partition)) continue;
+    if (!here.port || here.port->leader() != 0 || view.leaders.find(here.partition)) continue;
     const cluster::Partition* partition = state->partitions.get(here.partition);
-    if (partition != nullptr && here.port->replica() == partition->first_leader && here.port->voter)
+    if (partition != nullptr && here.port->replica() == partition->first_leader && here.port->is_voter())
       here.mailbox->push(Campaign{});
   }
 }
@@ -147,10 +147,10 @@ void wake_without_leader(const ClusterView& view) {
   });
   if (!metadata.awake && !metadata_is_led) metadata.mailbox->push(PeerLost{model::ReplicaId(metadata.leader)});
   for (const HeldReplicas::Held& here : view.replicas.all()) {
-    if (!here.port || here.port->awake) continue;
+    if (!here.port || here.port->is_awake()) continue;
     const auto partition = state->partitions.find(here.partition);
     if (partition == state->partitions.end()) continue;
-    const uint64_t leader = here.port->leader;
+    const uint64_t leader = here.port->leader();
     const bool led = std::ranges::any_of(partition->second.replicas, [&](const cluster::ReplicaPlace& place) {
       return place.id.value == leader && view.is_up(place.node);
     });
@@ -168,8 +168,9 @@ void balance_leaders(const ClusterView& view, GraphHandover& graphs) {
     if (transfers.size() == kBalanceTransfersMax) break;
     const cluster::Partition* partition = here.serving() ? state->partitions.get(here.partition) : nullptr;
     if (partition == nullptr || partition->first_leader == here.port->replica()) continue;
-    if (here.port->sends_snapshot) continue;  // the next leader would begin it again
-    if (steady_millis() - here.port->serving_since_ms < kServeBeforeBalanceMillis) continue;
+    const auto status = here.port->leader_status();
+    if (!status || status->sends_snapshot) continue;  // the next leader would begin it again
+    if (steady_millis() - status->serving_since_ms < kServeBeforeBalanceMillis) continue;
     for (const cluster::ReplicaPlace& place : partition->replicas) {
       if (place.id != partition->first_leader || !can_take_over(view, *here.port, place)) continue;
       if (may_get_leaderships_back(peers->of(place.node)) && graphs.prepare(*here.port, place.node))

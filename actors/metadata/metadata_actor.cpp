@@ -81,9 +81,9 @@ class MetadataState final : public JobOwner {
     standstill_.tick(now);
     const std::vector<std::shared_ptr<PartitionPort>> led = view_.led.serving();
     for (const auto& port : led) {
-      if (const char* failed = port->upkeep->take_failed_step())
+      if (const char* failed = port->upkeep()->take_failed_step())
         step.fail(std::string(failed) + " failed in partition " + std::to_string(port->partition().value));
-      port->upkeep->tick(now);
+      port->upkeep()->tick(now);
     }
     step.set_progress(led.size(), led.size());
   }

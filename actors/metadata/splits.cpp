@@ -29,9 +29,9 @@ std::string partition_count_text(const std::string& table, size_t partitions) {
 void forget_outdated_split_point(const cluster::ClusterState& state, PartitionPort& port) {
   const cluster::Partition* partition = state.partitions.get(port.partition());
   if (partition == nullptr) return;
-  const std::string whole = port.split_wish.whole_collection();
+  const std::string whole = port.split_wish().whole_collection();
   const bool is_released = !whole.empty() && cluster::may_split_at(state, *partition, whole);
-  if (is_released || !cluster::may_split_at(state, *partition, port.split_wish.at())) port.split_wish.forget();
+  if (is_released || !cluster::may_split_at(state, *partition, port.split_wish().at())) port.split_wish().forget();
 }
 
 }  // namespace
@@ -42,13 +42,13 @@ void SplitCoordinator::check_partitions(const JobStep& step) const {
   for (const auto& port : led) {
     if (state) forget_outdated_split_point(*state, *port);
     uint64_t bytes_max = view_.config.split_policy.bytes;
-    if (state && cluster::outgrows_vector_memory(*state, port->partition(), port->items, view_.config.vector_memory_bytes))
+    if (state && cluster::outgrows_vector_memory(*state, port->partition(), port->items(), view_.config.vector_memory_bytes))
       bytes_max = std::min<uint64_t>(bytes_max, 1);  // it is too large already, unless splits by size are off
-    if (!port->split_wish.look(steady_micros(), bytes_max, port->bytes)) continue;
+    if (!port->split_wish().look(steady_micros(), bytes_max, port->bytes())) continue;
     const bool accepted = readers_.try_submit([port, state, &items = items_] {
       auto [point, whole_collection] = find_split_point(items, state.get(), port->partition());
       if (point.at.empty()) spdlog::warn("{}", point.text);
-      port->split_wish.found(std::move(point.at), std::move(whole_collection));
+      port->split_wish().found(std::move(point.at), std::move(whole_collection));
     });
     if (!accepted) step.fail("The readers are busy: partition " + std::to_string(port->partition().value) + " is checked later");
   }

@@ -37,7 +37,8 @@ std::vector<model::PartitionId> postpone_copies_without_room(const ClusterView& 
   for (const HeldReplicas::Held& held : view.replicas.all()) {
     if (copies.contains(held.partition)) continue;
     const auto lacking = bytes_to_replay(view, held.partition, held.port ? held.port->totals() : model::PartitionTotals{});
-    if (lacking) promised += (kReplayedCopies * *lacking) + (held.port && held.port->voter ? 0 : cluster::kReplayedCopyBytesMax);
+    if (lacking)
+      promised += (kReplayedCopies * *lacking) + (held.port && held.port->is_voter() ? 0 : cluster::kReplayedCopyBytesMax);
   }
   const uint64_t room = storage.disk->room_for_jobs();
   std::vector<model::PartitionId> postponed;

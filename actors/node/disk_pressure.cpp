@@ -57,7 +57,8 @@ void update_majority_room(const ClusterView& view, const DiskGuard& disk) {
   // The last call has to lift all restrictions, even if a disk has just filled up and is not in a verdict yet.
   RoomByNode rooms = is_any_disk_full(view) ? room_by_node(view, disk) : RoomByNode();
   for (const HeldReplicas::Held& held : view.replicas.all()) {
-    if (held.port) held.port->room->set_majority(cluster::stage_of_majority(room_of_voters(view, *state, held.partition, rooms)));
+    if (held.port)
+      held.port->room()->set_majority(cluster::stage_of_majority(room_of_voters(view, *state, held.partition, rooms)));
   }
 }
 
@@ -85,8 +86,8 @@ void reclaim_space(const ClusterView& view, const NodeStorage& storage, bool is_
   for (const HeldReplicas::Held& held : replicas) {
     if (!held.port) continue;
     const bool gives_up = has_large_logs && std::ranges::any_of(room_of_voters(view, *state, held.partition, rooms), is_absent);
-    held.port->room->set_tight_log_bytes(is_short ? std::optional(gives_up ? reserve / replicas.size() : UINT64_MAX)
-                                                  : std::nullopt);
+    held.port->room()->set_tight_log_bytes(is_short ? std::optional(gives_up ? reserve / replicas.size() : UINT64_MAX)
+                                                    : std::nullopt);
   }
   // Logs are cut after a sync, and refused writes cause none.
   if (is_short && storage.files->free_bytes(storage.store->folder().path()) >= kRoomForItemSyncBytes)

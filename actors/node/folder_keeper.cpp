@@ -57,7 +57,7 @@ std::vector<Job> FolderKeeper::jobs() {
 void FolderKeeper::measure_disk() {
   const std::string& path = storage_.store->folder().path();
   for (const HeldReplicas::Held& held : view_.replicas.all()) {
-    if (held.port) held.port->change_log_bytes = storage_.store->changes().bytes(held.partition);
+    if (held.port) held.port->set_change_log_bytes(storage_.store->changes().bytes(held.partition));
   }
   const storage::StripedEngine& engine = storage_.store->items().engine();
   storage_.figures->set(
@@ -96,8 +96,8 @@ uint64_t FolderKeeper::update_copy_margin(bool has_room) {
     // A copy counts as abandoned once it is told to leave, so that the margin is reported before the planner can choose again.
     const cluster::ReplicaPlace* place = place_on(view_.self(), state->partitions.at(held.partition));
     if (place == nullptr || place->leaving) continue;
-    is_complete[place->id] = held.port->voter;
-    if (has_room || held.port->voter) continue;
+    is_complete[place->id] = held.port->is_voter();
+    if (has_room || held.port->is_voter()) continue;
     if (const auto leader = view_.leaders.details(held.partition))
       copy_margin_.stalled(place->id, cluster::replica_disk_bytes(leader->totals));
   }

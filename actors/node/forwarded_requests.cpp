@@ -160,7 +160,7 @@ void serve_on_this_thread(const ForwardTarget& target, const ForwardedRequest& r
   auto done = [slot = std::move(slot), trace = call->trace, asked = call->request, codec,
                reply = std::move(reply)](api::Result<api::Answer> result) mutable {
     const PartitionPort* port = slot ? slot->get() : nullptr;
-    const raft::Index applied = port ? port->applied.load(std::memory_order_acquire) : 0;
+    const raft::Index applied = port ? port->applied() : 0;
     if (codec == nullptr && result.ok() && std::holds_alternative<api::InternalAnswer>(*result))
       *result = api::StaticAnswer{api::wire::response_as_json(*asked, *result)};
     reply(encode_to_fit(std::move(result), applied, trace->times(os::WorkClock::now()), codec));

@@ -37,8 +37,8 @@ void log_verdict(cluster::Verdict verdict, std::optional<model::Stage> stage) {
 // The last Append may have been turned away long ago, and a snapshot may have brought its entries since. A replica that needs a
 // snapshot gets no Appends at all.
 bool has_paused(const HeldReplicas::Held& held) {
-  if (!held.port || !held.port->voter || held.port->leads()) return false;
-  return held.port->own_lag() > (held.port->room->is_paused() ? 0 : cluster::kCurrentLagMax);
+  if (!held.port || !held.port->is_voter() || held.port->leads()) return false;
+  return held.port->own_lag() > (held.port->room()->is_paused() ? 0 : cluster::kCurrentLagMax);
 }
 
 }  // namespace

@@ -53,7 +53,7 @@ JobSampler::Build JobSampler::measure_build(const ClusterView& view, const clust
     const uint64_t items = indexes * port->totals().items.items;
     build.partitions.push_back(partition->id);
     build.total += items;
-    build.done += items - std::min(items, port->upkeep->build_remaining());
+    build.done += items - std::min(items, port->upkeep()->build_remaining());
   }
   return build;
 }

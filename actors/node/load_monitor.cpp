@@ -50,11 +50,11 @@ void LoadMonitor::measure(JobTime now) {
   double node_work = 0;
   for (const HeldReplicas::Held& held : view_.replicas.all()) {
     if (!held.port) continue;
-    LoadMeter& meter = held.port->held->load;
+    LoadMeter& meter = held.port->held()->load;
     const cluster::LoadWindow window = meter.take_window(seconds);
     watches_.insert(before.extract(held.partition));
     if (window.items == 0 && !watches_.contains(held.partition)) continue;
-    const uint32_t epoch = held.port->held->epoch();
+    const uint32_t epoch = held.port->held()->epoch();
     const auto role = held.port->leads() ? cluster::ReplicaRole::kLeader : cluster::ReplicaRole::kFollower;
     cluster::LoadWatch& watch = watches_.try_emplace(held.partition, held.partition, epoch, role).first->second;
     watch.add(epoch, role, window, meter.take_samples());
@@ -71,10 +71,10 @@ void LoadMonitor::measure(JobTime now) {
     const double pressure = table == nullptr || watch.is_idle() ? 0 : pressure_on(watch, node_work);
     if (table == nullptr || pressure < kSamplingPressure) {
       watch.forget_cuts();
-      port->held->load.set_sample_interval(0);
+      port->held()->load.set_sample_interval(0);
     } else {
       // The load of a restore passes, and the table's owner has had no chance yet to turn on its stream.
-      port->held->load.set_sample_interval(watch.look_for_cuts(cluster::may_split_collections(*table) && !table->restore));
+      port->held()->load.set_sample_interval(watch.look_for_cuts(cluster::may_split_collections(*table) && !table->restore));
       if (pressure >= 1 && watch.has_hot_key() && !table->restore) hot_keys.push_back(hot_key_problem(*table, watch));
     }
   }

@@ -51,7 +51,7 @@ void count_replicas(monitoring::Metrics& metrics, const ClusterView& view, stora
   for (const HeldReplicas::Held& held : replicas) {
     if (!held.port) continue;
     leaders += held.port->leads() ? 1 : 0;
-    const UpkeepPort& upkeep = *held.port->upkeep;
+    const UpkeepPort& upkeep = *held.port->upkeep();
     marks += static_cast<double>(upkeep.marks());
     lag = std::max(lag, upkeep.lag().count());
     locks += static_cast<double>(upkeep.locks());

@@ -108,7 +108,7 @@ void add_collection_problems(const ClusterView& view, const cluster::ClusterStat
                                         cluster::describe_collection(key)));
   }
   for (const auto& port : view.led.serving()) {
-    const std::string key = port->split_wish.whole_collection();
+    const std::string key = port->split_wish().whole_collection();
     const cluster::Partition* partition = key.empty() ? nullptr : state.partitions.get(port->partition());
     const model::Table* table = partition != nullptr ? state.find(partition->table) : nullptr;
     if (table == nullptr || table->hidden() || !cluster::keeps_collection_order(*table)) continue;

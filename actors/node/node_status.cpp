@@ -92,8 +92,9 @@ net::ClusterDocument::Partition partition_status(const ClusterView& view, const 
   }
   status.lag_known = view.monitor.knows_lag(partition);
   if (!here.port) return status;
-  status.applied = here.port->applied.load();
-  status.lag_entries = here.port->leads() ? here.port->lag.load() : here.port->own_lag();
+  status.applied = here.port->applied();
+  const auto leading = here.port->leader_status();
+  status.lag_entries = leading ? leading->lag.entries : here.port->own_lag();
   return status;
 }
 

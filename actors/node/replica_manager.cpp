@@ -59,6 +59,159 @@ bool may_split_locally(const cluster::ClusterState& state, model::TableId id) {
 
 }  // namespace
 
+// --- What replicas tell their node, on the thread that runs them
+
+class ReplicaManager::MetadataOwner final : public ReplicaOwner {
+ public:
+  explicit MetadataOwner(ReplicaManager& manager) : manager_(manager) {}
+
+  void handle(const cluster::Replica& replica, const ReplicaEvent& event) override {
+    std::visit([&](const auto& kind) { on(replica, kind); }, event);
+  }
+
+ private:
+  void on(const cluster::Replica& /*replica*/, const event::RoleChanged& changed) {
+    const bool elected = changed.soft.role == raft::Role::kLeader && changed.soft.term != group_.term;
+    if (elected) parts_.metrics.elections_total.Increment();
+    if (elected && changed.soft.term > 1 && !view_.alone()) view_.monitor.count_leader_change();
+    group_.term = changed.soft.term;
+  }
+  void on(const cluster::Replica& replica, event::ServingChanged /*changed*/) {
+    group_.serving = replica.serving();
+    manager_.configure_metadata(replica);
+    replica.serving() ? manager_.reconcile(group_.machine->state()) : manager_.notify_job_actors();
+    if (view_.alone()) return;
+    parts_.reports.announce({model::PartitionId{}, replica.node().term(), replica.serving(), {}, {}, false});
+    if (replica.serving() && !group_.machine->state()->bootstrapped()) manager_.record_bootstrap();
+  }
+  void on(const cluster::Replica& replica, event::StateChanged /*changed*/) {
+    manager_.configure_metadata(replica);
+    // A cluster of one is still replaying its log until it serves, and the states on the way may be obsolete.
+    if (!view_.alone() || replica.serving()) manager_.reconcile(group_.machine->state());
+  }
+  void on(const cluster::Replica& replica, event::Applied /*applied*/) {
+    group_.applied = replica.applied_index();
+    view_.barrier.applied(replica.applied_index());
+  }
+  void on(const cluster::Replica& replica, const event::TurnEnded& turn) {
+    if (turn.contact.heard) manager_.metadata_contact_ms_ = steady_millis();
+    group_.awake = !replica.resting();
+    if (group_.awake) view_.ticks.raise();
+    group_.leader = replica.leader().value;
+    group_.committed = std::max<raft::Index>(turn.contact.committed, replica.node().commit_index());
+    view_.leaders.set_metadata_members(replica.applied_state().membership);
+    if (const std::optional<ReplicationLag> lag = replication_lag(replica, turn.contact)) group_.complete = lag->complete;
+  }
+  void on(const cluster::Replica& /*replica*/, const event::Failed& failed) {
+    parts_.health.fail("the metadata group failed: " + failed.why);
+  }
+  // Group 0 has no range, nobody reads its rows directly, and it closes only with the node.
+  void on(const cluster::Replica& /*replica*/, const event::Split& /*split*/) {}
+  void on(const cluster::Replica& /*replica*/, const event::Installed& /*installed*/) {}
+  void on(const cluster::Replica& /*replica*/, const event::Closed& /*closed*/) {}
+
+  ReplicaManager& manager_;
+  const Parts& parts_ = manager_.parts_;
+  ClusterView& view_ = manager_.view_;
+  MetadataGroup& group_ = view_.metadata;
+};
+
+// Each event is published in the port first, and then told to the rest of the node.
+class ReplicaManager::PartitionOwner final : public ReplicaOwner {
+ public:
+  PartitionOwner(ReplicaManager& manager, std::shared_ptr<PartitionPort> port) : manager_(manager), port_(std::move(port)) {}
+
+  void handle(const cluster::Replica& replica, const ReplicaEvent& event) override {
+    std::visit([&](const auto& kind) { on(replica, kind); }, event);
+  }
+  std::unique_ptr<LeaderRole> make_leader_role(cluster::Replica& replica) override {
+    return std::make_unique<PartitionUpkeep>(manager_.upkeep_services_, port_->partition(), replica, *port_->upkeep());
+  }
+
+ private:
+  void on(const cluster::Replica& /*replica*/, const event::RoleChanged& changed) {
+    if (!port_->publish_role(changed.soft)) return;
+    parts_.metrics.elections_total.Increment();
+    if (port_->leader_heard_ms() != 0) view_.monitor.count_leader_change();
+  }
+  void on(const cluster::Replica& replica, event::ServingChanged /*changed*/) {
+    publish_table(replica);
+    port_->publish_serving(replica.serving(), replica.serves_alone());
+    view_.alone() ? parts_.health.check_serving() : announce(replica);
+    if (view_.alone()) parts_.router.leaders_changed({port_->partition()});  // calls may wait for a new half
+  }
+  void on(const cluster::Replica& /*replica*/, event::StateChanged /*changed*/) {}  // requests must wait for Applied
+  void on(const cluster::Replica& replica, event::Applied /*applied*/) {
+    const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
+    publish_table(replica);
+    port_->held()->lock_filter.store(machine.locks().filter(), std::memory_order_release);
+    const uint64_t before = std::exchange(changes_shown_, machine.changes_shown());
+    if (changes_shown_ != before && replica.serving())
+      parts_.metrics.stream_records_written_total.Increment(static_cast<double>(changes_shown_ - before));
+    port_->publish_applied(replica.applied_index(), replica.applied_state());
+  }
+  void on(const cluster::Replica& replica, const event::Split& split) {
+    port_->held()->set(split.range, split.epoch);
+    port_->split_wish().forget();
+    if (replica.leads()) view_.monitor.count_split();
+    spdlog::info("partition {} has split: range epoch {}", port_->partition().value, split.epoch);
+    if (view_.alone()) {
+      manager_.record_local_split(*port_);
+    } else if (replica.serving()) {
+      announce(replica);
+    }
+    manager_.reconcile(nullptr);  // the new half may be waiting
+    manager_.delete_orphaned_halves(port_->partition());
+  }
+  void on(const cluster::Replica& /*replica*/, const event::Installed& installed) {
+    port_->publish_space(installed.state.space);
+    if (port_->held()->epoch() == installed.state.applied.range_epoch) return;
+    port_->held()->set(installed.state.applied.range, installed.state.applied.range_epoch);
+    manager_.reconcile(nullptr);  // what was split off meanwhile may open
+  }
+  void on(const cluster::Replica& replica, const event::TurnEnded& turn) {
+    if (view_.alone()) return;
+    const bool is_awake = !replica.resting();
+    port_->publish_turn({.heard_leader = turn.contact.heard,
+                         .committed = std::max<raft::Index>(turn.contact.committed, replica.node().commit_index()),
+                         .is_voter = raft::is_voter(replica.node().membership(), port_->replica()),
+                         .leader = replica.leader(),
+                         .is_awake = is_awake,
+                         .serves_alone = replica.serves_alone()});
+    if (is_awake) {
+      manager_.awake_.add(port_);
+      view_.ticks.raise();
+    }
+    std::optional<ReplicationLag> lag = replication_lag(replica, turn.contact);
+    // If a move has advanced, group 0's leader is waiting for the report.
+    if (lag && port_->publish_group(replica, std::move(*lag)) && replica.serving()) announce(replica);
+  }
+  void on(const cluster::Replica& /*replica*/, const event::Failed& failed) {
+    parts_.health.fail("partition " + std::to_string(port_->partition().value) + " failed: " + failed.why);
+  }
+  void on(const cluster::Replica& /*replica*/, const event::Closed& closed) {
+    port_->publish_closed();
+    if (port_->is_dropped()) manager_.partition_closed(closed.state);
+  }
+
+  void publish_table(const cluster::Replica& replica) const {
+    const model::Table* table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
+    if (table && table->deleted != model::Stamp{}) port_->held()->deleted = true;
+    port_->held()->strong.store(table && table->strong(), std::memory_order_release);
+  }
+  void announce(const cluster::Replica& replica) const {
+    parts_.reports.announce(port_->leadership(replica.node().term(), replica.serving(), replica.applied_state().membership));
+  }
+
+  ReplicaManager& manager_;
+  const Parts& parts_ = manager_.parts_;
+  ClusterView& view_ = manager_.view_;
+  const std::shared_ptr<PartitionPort> port_;
+  uint64_t changes_shown_ = 0;  // ItemMachine::changes_shown() at the last Applied
+};
+
+// --- Opening and closing
+
 ReplicaManager::ReplicaManager(const NodeOptions& options, Parts parts)
     : parts_(std::move(parts)), view_(parts_.view), options_(options) {
   if (view_.alone() && options_.splits.splits_by_load()) parts_.router.expect_splits();
@@ -144,7 +297,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   view_.barrier.applied(group.applied);  // after the routes: those who wait for the barrier go by them
   parts_.transport.listen(model::PartitionId{}, group.mailbox);
   auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), group.mailbox,
-                                                std::move(opened->replica), metadata_events());
+                                                std::move(opened->replica), std::make_unique<MetadataOwner>(*this));
   spawn_partition_actor(parts_.system, group.mailbox, std::move(driver), turn_queue_);
   if (campaign) group.mailbox->push(Campaign{});
   return {};
@@ -238,17 +391,10 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   }
   const std::shared_ptr<ReplicaMailbox> mailbox = view_.replicas.find(id).mailbox;
   if (view_.is_stopping() || !mailbox) return;
-  auto port = std::make_shared<PartitionPort>(opened->state, *parts_.storage.readers, mailbox);
-  port->items = opened->state.applied.items;
-  port->bytes = opened->state.applied.bytes;
-  port->set_local_counts(opened->state.applied.local_indexes);
-  port->applied = opened->state.applied.index;
-  port->awake = true;
-  port->room = std::make_shared<ReplicaRoom>(*parts_.storage.disk);
+  const auto port = make_port(opened->state, partition, mailbox, /*damaged=*/false);
   const model::Table* applied_table = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).table();
-  port->held->lock_filter = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).locks().filter();
-  port->held->deleted = applied_table != nullptr && applied_table->deleted != model::Stamp{};
-  port->upkeep = std::make_shared<UpkeepPort>(mailbox, partition.range_epoch);
+  port->held()->lock_filter = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).locks().filter();
+  port->held()->deleted = applied_table != nullptr && applied_table->deleted != model::Stamp{};
   if (partition.split) parts_.router.expect_splits();  // it began before a restart, perhaps with other settings
   // Before reconcile() can find the port and undo these.
   if (!view_.alone()) awake_.add(port);
@@ -256,14 +402,14 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   const std::optional<bool> outdated = view_.replicas.opened(partition, port);
   if (!outdated) return parts_.transport.forget(id);  // the node is stopping
   auto& machine = static_cast<cluster::ItemMachine&>(opened->replica->machine());
-  machine.limit_writes(parts_.throttle.writes_of(id, port->held));
-  machine.limit_space(port->room);
+  machine.limit_writes(parts_.throttle.writes_of(id, port->held()));
+  machine.limit_space(port->room());
   ReplicaServices services = replica_services();
-  services.room = port->room;
+  services.room = port->room();
   // Its table was just created, or it was split off.
   const bool never_led = !place.late && (opened->state.applied.index == 0 || (opened->begun && partition.parent));
   auto driver = std::make_unique<ReplicaDriver>(services, std::move(opened->state), mailbox, std::move(opened->replica),
-                                                partition_events(port));
+                                                std::make_unique<PartitionOwner>(*this, port));
   mailbox->push(Configure{table});
   const bool reluctant = view_.is_reluctant();
   if (view_.alone() || (never_led && partition.first_leader == place.id && !reluctant)) mailbox->push(Campaign{});
@@ -271,6 +417,14 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   LeaderDuties duties{[&led = view_.led, port] { led.add(port); }, [&led = view_.led, id] { led.remove(id); }};
   spawn_partition_actor(parts_.system, mailbox, std::move(driver), turn_queue_, std::move(duties));
   if (*outdated) reconcile(nullptr);
+}
+
+std::shared_ptr<PartitionPort> ReplicaManager::make_port(const storage::PartitionState& state,
+                                                         const cluster::Partition& partition,
+                                                         const std::shared_ptr<ReplicaMailbox>& mailbox, bool damaged) const {
+  return std::make_shared<PartitionPort>(state, *parts_.storage.readers, mailbox,
+                                         std::make_shared<UpkeepPort>(mailbox, partition.range_epoch),
+                                         std::make_shared<ReplicaRoom>(*parts_.storage.disk), damaged);
 }
 
 // There is no other copy to wait for, and the other partitions can serve. It gets a port that refuses everything, because a table
@@ -285,10 +439,7 @@ void ReplicaManager::keep_closed(const cluster::Partition& partition, const mode
   state.partition = partition.id;
   state.replica = place_on(view_.self(), partition)->id;
   state.applied.range = partition.range;
-  auto port = std::make_shared<PartitionPort>(state, *parts_.storage.readers, mailbox);
-  port->damaged = true;
-  port->room = std::make_shared<ReplicaRoom>(*parts_.storage.disk);
-  port->upkeep = std::make_shared<UpkeepPort>(mailbox, partition.range_epoch);
+  const auto port = make_port(state, partition, mailbox, /*damaged=*/true);
   if (view_.replicas.opened(partition, port).value_or(false)) reconcile(nullptr);
   parts_.health.check_serving();
 }
@@ -404,8 +555,6 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   return services;
 }
 
-// --- What replicas tell their node, on the thread that runs them
-
 void announce_synced_items(const ClusterView& view, NodeHealth& health,
                            const storage::Result<std::vector<storage::SyncedIndex>>& synced) {
   if (!synced.ok()) {
@@ -425,45 +574,6 @@ void announce_synced_items(const ClusterView& view, NodeHealth& health,
 
 void ReplicaManager::notify_job_actors() const {
   for (JobActor* actor : parts_.job_actors) actor->state_changed();
-}
-
-ReplicaEvents ReplicaManager::metadata_events() {
-  MetadataGroup& group = view_.metadata;
-  ReplicaEvents events;
-  events.serving_changed = [this, &group](const cluster::Replica& replica) {
-    group.serving = replica.serving();
-    configure_metadata(replica);
-    replica.serving() ? reconcile(group.machine->state()) : notify_job_actors();
-    if (view_.alone()) return;
-    parts_.reports.announce({model::PartitionId{}, replica.node().term(), replica.serving(), {}, {}, false});
-    if (replica.serving() && !group.machine->state()->bootstrapped()) record_bootstrap();
-  };
-  events.state_changed = [this, &group](cluster::Replica& replica) {
-    configure_metadata(replica);
-    // A cluster of one is still replaying its log until it serves, and the states on the way may be obsolete.
-    if (!view_.alone() || replica.serving()) reconcile(group.machine->state());
-  };
-  events.applied = [this, &group](const cluster::Replica& replica) {
-    group.applied = replica.applied_index();
-    view_.barrier.applied(replica.applied_index());
-  };
-  events.role_changed = [this, &group](const raft::SoftState& soft) {
-    const bool elected = soft.role == raft::Role::kLeader && soft.term != group.term;
-    if (elected) parts_.metrics.elections_total.Increment();
-    if (elected && soft.term > 1 && !view_.alone()) view_.monitor.count_leader_change();
-    group.term = soft.term;
-  };
-  events.turned = [this, &group](const cluster::Replica& replica, const ReplicaContact& contact) {
-    if (contact.heard) metadata_contact_ms_ = steady_millis();
-    group.awake = !replica.resting();
-    if (group.awake) view_.ticks.raise();
-    group.leader = replica.leader().value;
-    group.committed = std::max<raft::Index>(contact.committed, replica.node().commit_index());
-    view_.leaders.set_metadata_members(replica.applied_state().membership);
-    if (const std::optional<ReplicationLag> lag = replication_lag(replica, contact)) group.complete = lag->complete;
-  };
-  events.failed = [this](const std::string& why) { parts_.health.fail("the metadata group failed: " + why); };
-  return events;
 }
 
 // A leader that serves has applied all that was committed before its term, so its own state says who belongs to group 0.
@@ -494,108 +604,6 @@ void ReplicaManager::record_bootstrap() const {
   view_.metadata.submit(std::move(bootstrap), [](const api::Result<api::Answer>& result) {
     if (!result.ok()) spdlog::warn("the cluster is not recorded yet: {}", result.error().message);
   });
-}
-
-ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPort>& port) {
-  ReplicaEvents events;
-  events.serving_changed = [this, port](const cluster::Replica& replica) {
-    const auto& table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
-    if (table && table->deleted != model::Stamp{}) port->held->deleted = true;
-    port->held->strong.store(table && table->strong(), std::memory_order_release);
-    port->serves_alone.store(replica.serves_alone(), std::memory_order_release);
-    if (replica.serving()) port->serving_since_ms = steady_millis();
-    port->serving.store(replica.serving(), std::memory_order_release);
-    view_.alone() ? parts_.health.check_serving() : announce(*port, replica);
-    if (view_.alone()) parts_.router.leaders_changed({port->partition()});  // calls may wait for a new half
-  };
-  events.elected = [this, port](cluster::Replica& replica) {
-    return std::make_unique<PartitionUpkeep>(upkeep_services_, port->partition(), replica, *port->upkeep);
-  };
-  events.applied = [this, port](const cluster::Replica& replica) {
-    const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
-    if (machine.table() && machine.table()->deleted != model::Stamp{}) port->held->deleted = true;
-    port->held->strong.store(machine.table() && machine.table()->strong(), std::memory_order_release);
-    port->held->lock_filter.store(machine.locks().filter(), std::memory_order_release);
-    const uint64_t changes = machine.changes_shown();
-    const uint64_t before = port->changes.exchange(changes, std::memory_order_relaxed);
-    if (changes != before && replica.serving())
-      parts_.metrics.stream_records_written_total.Increment(static_cast<double>(changes - before));
-    port->items.store(replica.applied_state().items, std::memory_order_relaxed);
-    port->bytes.store(replica.applied_state().bytes, std::memory_order_relaxed);
-    port->set_local_counts(replica.applied_state().local_indexes);
-    port->applied.store(replica.applied_index(), std::memory_order_release);
-  };
-  events.role_changed = [this, port](const raft::SoftState& soft) {
-    port->term = soft.term;
-    const raft::Term leads_in = soft.role == raft::Role::kLeader ? soft.term : 0;
-    const raft::Term led_in = port->lead_term.exchange(leads_in);
-    const bool elected = leads_in != 0 && led_in == 0;
-    if (elected) parts_.metrics.elections_total.Increment();
-    if (elected && port->leader_heard_ms != 0) view_.monitor.count_leader_change();
-  };
-  if (!view_.alone()) {
-    events.turned = [this, port](const cluster::Replica& replica, const ReplicaContact& contact) {
-      partition_turned(port, replica, contact);
-    };
-  }
-  events.split = [this, port](const cluster::Replica& replica, const model::KeyRange& range, uint32_t epoch) {
-    port->held->set(range, epoch);
-    port->split_wish.forget();
-    if (replica.leads()) view_.monitor.count_split();
-    spdlog::info("partition {} has split: range epoch {}", port->partition().value, epoch);
-    if (view_.alone()) {
-      record_local_split(*port);
-    } else if (replica.serving()) {
-      announce(*port, replica);
-    }
-    reconcile(nullptr);  // the new half may be waiting
-    delete_orphaned_halves(port->partition());
-  };
-  events.installed = [this, port](const storage::PartitionState& state) {
-    port->set_space(state.space);
-    if (port->held->epoch() == state.applied.range_epoch) return;
-    port->held->set(state.applied.range, state.applied.range_epoch);
-    reconcile(nullptr);  // what was split off meanwhile may open
-  };
-  events.closed = [this, port](const storage::PartitionState& state) {
-    port->term = 0;
-    port->awake = false;
-    if (port->dropped) partition_closed(state);
-  };
-  events.failed = [this, id = port->partition()](const std::string& why) {
-    parts_.health.fail("partition " + std::to_string(id.value) + " failed: " + why);
-  };
-  return events;
-}
-
-void ReplicaManager::partition_turned(const std::shared_ptr<PartitionPort>& port, const cluster::Replica& replica,
-                                      const ReplicaContact& contact) {
-  if (contact.heard) port->leader_heard_ms.store(steady_millis(), std::memory_order_relaxed);
-  port->committed.store(std::max<raft::Index>(contact.committed, replica.node().commit_index()), std::memory_order_release);
-  port->voter.store(raft::is_voter(replica.node().membership(), port->replica()), std::memory_order_release);
-  port->leader.store(replica.leader().value, std::memory_order_relaxed);
-  port->awake = !replica.resting();
-  if (port->awake) {
-    awake_.add(port);
-    view_.ticks.raise();
-  }
-  // Others may join while it serves, and from the first of them on reads need a confirmation.
-  port->serves_alone.store(replica.serves_alone(), std::memory_order_release);
-  std::optional<ReplicationLag> lag = replication_lag(replica, contact);
-  if (!lag) return;
-  port->lag.store(lag->entries, std::memory_order_relaxed);
-  const bool other_members = port->set_group({replica.applied_state().membership, std::move(lag->members)});
-  port->complete.store(lag->complete, std::memory_order_release);
-  const cluster::SnapshotTransfers& snapshots = replica.snapshots();
-  if (lag->complete) port->copied_bytes_when_complete = snapshots.copied_bytes();
-  port->copied_bytes.store(snapshots.copied_bytes() - port->copied_bytes_when_complete, std::memory_order_relaxed);
-  port->sends_snapshot.store(snapshots.is_sending(), std::memory_order_relaxed);
-  // A move has advanced, and group 0's leader is waiting for the report.
-  if (other_members && replica.serving()) announce(*port, replica);
-}
-
-void ReplicaManager::announce(const PartitionPort& port, const cluster::Replica& replica) const {
-  parts_.reports.announce(port.leadership(replica.node().term(), replica.serving(), replica.applied_state().membership));
 }
 
 // --- Steps that wait until group 0's leader has confirmed the state
@@ -657,16 +665,16 @@ void ReplicaManager::check_local_splits() {
   for (const auto& port : view_.led.serving()) {
     const cluster::Partition* partition = state->partitions.get(port->partition());
     if (partition == nullptr) continue;
-    if (partition->split && port->held->epoch() > partition->range_epoch) {
+    if (partition->split && port->held()->epoch() > partition->range_epoch) {
       record_local_split(*port);
     } else if (partition->split) {
-      port->upkeep->set_desired_split(port->lead_term, cluster::split_of(*partition), partition->range_epoch);
+      port->upkeep()->set_desired_split(port->lead_term(), cluster::split_of(*partition), partition->range_epoch);
     }
   }
 }
 
 void ReplicaManager::record_local_split(const PartitionPort& port) const {
-  submit_split_step(view_.metadata, cluster::FinishSplit{port.partition(), port.held->epoch()});
+  submit_split_step(view_.metadata, cluster::FinishSplit{port.partition(), port.held()->epoch()});
 }
 
 }  // namespace stator::actors

@@ -51,11 +51,16 @@ class ReplicaManager {
   void close_all();
 
  private:
+  class MetadataOwner;
+  class PartitionOwner;
+
   // Null: the current state again. It only compares and hands out work, and returns with the routes published.
   void reconcile(ClusterView::StatePtr state);
   void publish_routes() REQUIRES(reconcile_mutex_);
   void open_in_background(const std::shared_ptr<const HeldReplicas::Opening>& all, size_t at);
   void start_partition(const cluster::Partition& partition, storage::Result<OpenedReplica> opened, const model::Table& table);
+  std::shared_ptr<PartitionPort> make_port(const storage::PartitionState& state, const cluster::Partition& partition,
+                                           const std::shared_ptr<ReplicaMailbox>& mailbox, bool damaged) const;
   void keep_closed(const cluster::Partition& partition, const model::Table& table, const storage::Error& damage);
   void partition_closed(const storage::PartitionState& state);
   void delete_orphaned_halves(model::PartitionId parent);
@@ -64,13 +69,8 @@ class ReplicaManager {
   ReplicaServices replica_services() const;
   UpkeepServices upkeep_services() const;
 
-  ReplicaEvents metadata_events();
   void configure_metadata(const cluster::Replica& replica) const;
   void record_bootstrap() const;
-  ReplicaEvents partition_events(const std::shared_ptr<PartitionPort>& port);
-  void partition_turned(const std::shared_ptr<PartitionPort>& port, const cluster::Replica& replica,
-                        const ReplicaContact& contact);
-  void announce(const PartitionPort& port, const cluster::Replica& replica) const;
   void notify_job_actors() const;
 
   void check_local_splits();

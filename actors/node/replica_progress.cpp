@@ -21,7 +21,7 @@ bool votes_without_lost_voters(const raft::Membership& members, model::ReplicaId
 bool is_rebuilt(const ClusterView& view, const cluster::Partition& partition, const cluster::ReplicaPlace& place) {
   if (!place.late || place.learner || place.leaving) return true;
   const auto port = place.node == view.self() ? view.replicas.find(partition.id).port : nullptr;
-  if (port && !port->voter) return false;
+  if (port && !port->is_voter()) return false;
   const auto leader = view.leaders.details(partition.id);
   return !leader || leader->members.voters.empty() || votes_without_lost_voters(leader->members, place.id, partition);
 }
@@ -52,7 +52,7 @@ bool has_caught_up(const ClusterView& view, const cluster::Partition& partition,
                    LagEvidence evidence) {
   const auto port = view.replicas.find(partition.id).port;
   const auto leader = view.leaders.details(partition.id);
-  if (!port || !leader || port->replica() != place.id || port->leader == 0) return false;
+  if (!port || !leader || port->replica() != place.id || port->leader() == 0) return false;
   if (!votes_without_lost_voters(leader->members, place.id, partition)) return false;
   return port->abilities(view.verdict()).is_current && (leader->whole || evidence == LagEvidence::kOwn);
 }

@@ -8,7 +8,7 @@ Replicator::Services replicator_services(NodeContext& context, net::RegionTransp
                                          monitoring::Metrics& metrics) {
   Replicator::Services services{context, transport, *storage.readers, metrics.registry(), {}, {}, {}};
   services.report_of = [&view](model::PartitionId partition) {
-    if (const auto port = view.replicas.find(partition).port; port && port->serving) return port->upkeep->lane_report();
+    if (const auto port = view.replicas.find(partition).port; port && port->is_serving()) return port->upkeep()->lane_report();
     const auto leader = view.leaders.details(partition);
     return leader ? leader->lanes : std::string();
   };

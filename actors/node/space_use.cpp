@@ -47,7 +47,7 @@ model::PartitionTotals stored_totals(const ClusterView& view, const model::Table
   const auto leader = scope == SpaceScope::kNode || (port && port->leads()) ? std::nullopt : view.leaders.details(id);
   model::PartitionTotals totals = leader ? leader->totals : port ? port->totals() : model::PartitionTotals{};
   // A replica drops its items when it applies the deletion, which one that has paused has not done. Its counts stay either way.
-  const bool missed_deletion = scope == SpaceScope::kNode && port && !port->held->deleted;
+  const bool missed_deletion = scope == SpaceScope::kNode && port && !port->held()->deleted;
   if (table.deleted != model::Stamp{} && !table.archived && !missed_deletion) return {{}, {}, totals.change_log_bytes};
   return totals;
 }
@@ -121,7 +121,7 @@ bool enforce_space_limits(const ClusterView& view, bool had_limits) {
     // A restore would wait for its indexes forever, and nobody could delete its items meanwhile.
     const model::Table* base = table != nullptr && table->index_of ? state->find(table->index_of->table) : nullptr;
     const bool exempt = table == nullptr || (base != nullptr && base->restore);
-    held.port->room->set_limit_message(exempt ? "" : over_limit_message(owners.at(space_owner_of(*table))));
+    held.port->room()->set_limit_message(exempt ? "" : over_limit_message(owners.at(space_owner_of(*table))));
   }
   return has_limits;
 }

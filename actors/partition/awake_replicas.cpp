@@ -13,12 +13,6 @@ constexpr uint32_t kSteadyTicks = 5;
 // Half of the shortest election timeout. Elections need single ticks, since their timeouts must differ between replicas.
 constexpr int64_t kSteadyContactTicks = 15;
 
-// Whether nothing but heartbeats depends on the replica's next ticks.
-bool is_steady(const PartitionPort& port, int64_t recent_ms) {
-  if (port.serving) return port.complete;
-  return port.lead_term == 0 && port.leader != 0 && port.leader_heard_ms > recent_ms;
-}
-
 }  // namespace
 
 void AwakeReplicas::tick(std::chrono::milliseconds interval) {
@@ -26,15 +20,15 @@ void AwakeReplicas::tick(std::chrono::milliseconds interval) {
   woken_.take(woken);
   for (std::shared_ptr<PartitionPort>& port : woken) ports_.push_back({std::move(port)});
   std::erase_if(ports_, [](const Ticked& one) {
-    if (one.port->awake) return false;
-    one.port->ticked = false;
+    if (one.port->is_awake()) return false;
+    one.port->exchange_ticked(false);
     // It may have woken between the two, and found itself in here still.
-    return !one.port->awake || one.port->ticked.exchange(true);
+    return !one.port->is_awake() || one.port->exchange_ticked(true);
   });
   ++ticks_;
   recent_millis_ = steady_millis() - kSteadyContactTicks * interval.count();
   for (Ticked& one : ports_) {
-    const uint32_t due = due_ticks(one.owed_ticks, is_steady(*one.port, recent_millis_), one.port->leader != 0);
+    const uint32_t due = due_ticks(one.owed_ticks, one.port->is_steady(recent_millis_), one.port->leader() != 0);
     if (due != 0) one.port->mailbox().push(Tick{due});
   }
 }

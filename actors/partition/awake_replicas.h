@@ -13,9 +13,9 @@ namespace stator::actors {
 
 class AwakeReplicas {
  public:
-  // Any thread. REQUIRES: port->awake.
+  // Any thread. REQUIRES: port->is_awake().
   void add(const std::shared_ptr<PartitionPort>& port) {
-    if (port->ticked.exchange(true)) return;
+    if (port->exchange_ticked(true)) return;
     std::shared_ptr<PartitionPort> woken = port;
     woken_.push(woken);
   }

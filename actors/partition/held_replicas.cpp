@@ -76,14 +76,11 @@ void HeldReplicas::look_at(const cluster::Partition* partition, model::Partition
       changes.tables.emplace_back(here.mailbox, table);
     if (!alone) tell_group(here, *partition, changes);
     const raft::Term term = here.lead_term();
-    if (here.port) changes.told.push_back({here.port->upkeep, partition, term, here.told && here.told->term == term});
+    if (here.port) changes.told.push_back({here.port->upkeep(), partition, term, here.told && here.told->term == term});
     return;
   }
   if (it != replicas_.end()) {
-    it->second.port->dropped = true;
-    it->second.port->serving = false;
-    it->second.port->serves_alone = false;
-    it->second.port->voter = false;
+    it->second.port->drop();
     changes.closing.push_back({id, it->second.port, it->second.mailbox});
     closing_.insert(id);
     forget_here(id);
@@ -128,7 +125,7 @@ bool HeldReplicas::waits_for_parent(const cluster::Partition& partition, model::
   if (parent == desired_->partitions.end() || !place_on(self, parent->second)) return false;
   auto here = replicas_.find(partition.parent);
   if (here == replicas_.end() || !here->second.port) return true;
-  return model::intersect(here->second.port->held->range(), partition.range).has_value();
+  return model::intersect(here->second.port->held()->range(), partition.range).has_value();
 }
 
 // The replica here is given up.

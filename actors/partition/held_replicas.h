@@ -32,8 +32,8 @@ class HeldReplicas {
     model::PartitionId partition;
     std::shared_ptr<PartitionPort> port;      // null while it is being opened, and where there is none
     std::shared_ptr<ReplicaMailbox> mailbox;  // null where there is none
-    bool serving() const { return port && port->serving; }
-    bool damaged() const { return port && port->damaged; }
+    bool serving() const { return port && port->is_serving(); }
+    bool damaged() const { return port && port->is_damaged(); }
   };
 
   // What has to be done to reach a desired state.
@@ -101,7 +101,7 @@ class HeldReplicas {
     uint32_t schema_version = 0;      // of the table as the replica was told of it
     std::optional<Reconfigure> told;  // the last one; in a cluster of one it is told nothing
     raft::Term confirmed_term = 0;    // the last term of leading in which group 0 confirmed the desired state
-    raft::Term lead_term() const { return port ? port->lead_term.load() : 0; }
+    raft::Term lead_term() const { return port ? port->lead_term() : 0; }
   };
 
   std::set<model::PartitionId> to_look_at(const cluster::ClusterState& before, Changes& changes) REQUIRES(mutex_);

@@ -23,7 +23,7 @@ class LedPartitions {
   std::vector<std::shared_ptr<PartitionPort>> serving() const {
     std::vector<std::shared_ptr<PartitionPort>> ports;
     for (const auto led = ports_.get(); const auto& [id, port] : *led) {
-      if (port->serving && !port->dropped) ports.push_back(port);
+      if (port->is_serving() && !port->is_dropped()) ports.push_back(port);
     }
     return ports;
   }

@@ -122,7 +122,7 @@ void read_behind_fence(PartitionPort& port, storage::ReaderPool& readers, ReadCa
 // The answer to kDrained. If the key's range is drained, the note has one lock, whose key is the end of that range.
 api::Result<api::Answer> drained_answer(const PartitionPort& port, const std::string& key) {
   cluster::StepNote note{.state = cluster::StepState::kRefused};
-  if (const auto range = port.upkeep->drained(); range && range->contains(key)) {
+  if (const auto range = port.upkeep()->drained(); range && range->contains(key)) {
     note = {.locks = {{{}, range->to}}};
   } else if (!port.leads()) {
     return api::not_leading("This replica does not lead its partition");
@@ -136,7 +136,7 @@ api::Result<api::Answer> drained_answer(const PartitionPort& port, const std::st
 // Space is checked later, when the effects of the write are known (cluster/items/space_rules.h). So is a stalled backlog, except in
 // a strongly consistent table, where a deletion would still wait behind the other entries of the journal.
 std::optional<api::Failure> refusal_of_write(const PartitionPort& port) {
-  if (!port.upkeep->has_full_backlog() || (port.room->has_stalled_backlog() && !port.held->strong)) return std::nullopt;
+  if (!port.upkeep()->has_full_backlog() || (port.room()->has_stalled_backlog() && !port.held()->strong)) return std::nullopt;
   return api::Failure(index_backlog_is_full());
 }
 
@@ -177,9 +177,9 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
                             net::Done done, RequestBatch* batch) {
   PartitionPort* port = routes.port(call->partition);
   if (!port) return done(api::not_leading("This node does not hold the partition"));
-  if (port->damaged) [[unlikely]] return done(api::internal_error("The partition is damaged on disk; see the server's log"));
+  if (port->is_damaged()) [[unlikely]] return done(api::internal_error("The partition is damaged on disk; see the server's log"));
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
-  if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
+  if (port->held()->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
   using Task = api::PartitionTask;
   switch (call->task()) {
     case Task::kIndexWrite:
@@ -214,7 +214,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
 }
 
 void PartitionServer::count_keys(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done& done) const {
-  if (port.leads() && (call->is_step() || call->writes())) port.held->load.count_write(*call);  // reads count when they end
+  if (port.leads() && (call->is_step() || call->writes())) port.held()->load.count_write(*call);  // reads count when they end
   if (insights_.on()) done = insights_.counting(call, std::move(done));
 }
 
@@ -227,7 +227,7 @@ void PartitionServer::serve_items(const Routes& routes, PartitionPort& port, con
     return port.read(needs_confirmation, read_job(port, call, std::move(done)), batch);
   }
   if (auto refused = refusal_of_write(port)) return done(std::move(*refused));
-  done = port.upkeep->after_indexes(std::move(done));
+  done = port.upkeep()->after_indexes(std::move(done));
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, port, call, std::move(done), batch);
   write(routes, port, *call,
         {cluster::item_action(call->request, call->keys.front()), call->remembered_id(0), std::move(done), call->repeated},
@@ -239,8 +239,8 @@ void PartitionServer::serve_load(const Routes& routes, PartitionPort& port, cons
   if (has_stale_entries(*call, static_cast<const api::LoadRowsRequest&>(*call->request).read)) return done(entries_came_late());
   count_keys(port, call, done);
   if (auto refused = refusal_of_job_rows(routes, port)) return done(std::move(*refused));
-  done = port.upkeep->after_indexes(std::move(done));
-  port.write({cluster::load_action(call->request, port.held->range()), std::nullopt, std::move(done)}, batch);
+  done = port.upkeep()->after_indexes(std::move(done));
+  port.write({cluster::load_action(call->request, port.held()->range()), std::nullopt, std::move(done)}, batch);
 }
 
 std::optional<api::Failure> PartitionServer::refusal_of_job_rows(const Routes& routes, const PartitionPort& port) const {
@@ -250,7 +250,7 @@ std::optional<api::Failure> PartitionServer::refusal_of_job_rows(const Routes& r
     const auto place = std::ranges::find_if(partition->replicas, is_full_, &cluster::ReplicaPlace::node);
     if (place != partition->replicas.end()) full = place->node;
   }
-  std::string limit = port.room->limit_message();
+  std::string limit = port.room()->limit_message();
   const cluster::DiskStage fullest = full ? cluster::DiskStage::kFull : cluster::DiskStage::kAmple;
   switch (judge_room(cluster::DiskWork::kJobRows, {disk_.stage_after(kJobRowsRoomBytes), fullest, !limit.empty()})) {
     case cluster::Shortage::kTableLimit:
@@ -262,7 +262,7 @@ std::optional<api::Failure> PartitionServer::refusal_of_job_rows(const Routes& r
     case cluster::Shortage::kNone:
       break;
   }
-  return port.upkeep->has_full_backlog() ? std::optional(api::Failure(index_backlog_is_full())) : std::nullopt;
+  return port.upkeep()->has_full_backlog() ? std::optional(api::Failure(index_backlog_is_full())) : std::nullopt;
 }
 
 // A window without lines is never refused, so that a bulk put can always be cancelled.
@@ -270,9 +270,9 @@ void PartitionServer::serve_bulk_window(const Routes& routes, PartitionPort& por
                                         net::Done done) const {
   const auto& lines = static_cast<const api::BulkWindowRequest&>(*request).lines;
   if (!lines.empty()) {  // invalid ones take disk space too, for their reports
-    if (!port.upkeep->has_room_for_bulk_put()) return done(api::service_unavailable("The table's global indexes are behind", 100));
+    if (!port.upkeep()->has_room_for_bulk_put()) return done(api::service_unavailable("The table's global indexes are behind", 100));
     if (auto refused = refusal_of_job_rows(routes, port)) return done(std::move(*refused));
-    done = port.upkeep->after_indexes(std::move(done));
+    done = port.upkeep()->after_indexes(std::move(done));
   }
   port.write({cluster::bulk_action(request), std::nullopt, std::move(done)});
 }
@@ -281,7 +281,7 @@ void PartitionServer::serve_search(PartitionPort& port, ReadCall search) {
   auto submit = [this, search = std::move(search)](const api::Error* error) mutable {
     error ? search.job(error) : submit_read(searchers_, std::move(search));
   };
-  if (port.serving.load(std::memory_order_acquire)) return submit(nullptr);
+  if (port.is_serving()) return submit(nullptr);
   port.read(false, {std::move(submit)});  // waits for a new leader to serve, and fails on a follower
 }
 
@@ -293,7 +293,7 @@ void PartitionServer::write(const Routes& routes, PartitionPort& port, const Par
   }
   if (!std::holds_alternative<cluster::action::ClientWrite>(write.action)) return write.done(api::consistency_is_changing());
   if (!port.leads()) return write.done(api::not_leading("This replica does not lead its partition"));
-  if (auto refused = port.room->refuse_in_journal(0)) return write.done(api::Failure(std::move(*refused)));
+  if (auto refused = port.room()->refuse_in_journal(0)) return write.done(api::Failure(std::move(*refused)));
   if (auto running = check_journal(*call.table); !running) return write.done(api::Failure(std::move(running).error()));
   const bool in_batch = call.operation().kind() == api::OperationKind::kBatch;
   if (call.trace) call.trace->enter(model::RequestPhase::kReplication, os::WorkClock::now());
@@ -322,9 +322,9 @@ void PartitionServer::serve_journal(const Routes& routes, const std::shared_ptr<
   if (call->task() == api::PartitionTask::kVoterCall)
     return strong_->call_voter(*routes.ports.get(call->partition), *call, std::move(done));
   PartitionPort& port = *routes.port(call->partition);
-  if (port.upkeep->has_full_backlog()) return done(api::service_unavailable("Too many writes wait for global indexes", 100));
+  if (port.upkeep()->has_full_backlog()) return done(api::service_unavailable("Too many writes wait for global indexes", 100));
   const size_t bytes = static_cast<const api::JournalRequest&>(*call->request).bytes.size();
-  if (auto refused = port.leads() ? port.room->refuse_in_journal(bytes) : std::nullopt)
+  if (auto refused = port.leads() ? port.room()->refuse_in_journal(bytes) : std::nullopt)
     return done(api::Failure(std::move(*refused)));
   // The replica answers with the outcome for the entry's client, which may be an error. Its own errors are all retriable.
   auto acknowledge = [done = std::move(done)](api::Result<api::Answer> result) mutable {
@@ -346,7 +346,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
       for (const std::string& key : call->keys) {
         if (auto refused = throttle_.refuse(*charged, key)) return done(api::Failure(std::move(*refused)));
       }
-      done = [this, charged, call, held = port.held, done = std::move(done)](api::Result<api::Answer> result) mutable {
+      done = [this, charged, call, held = port.held(), done = std::move(done)](api::Result<api::Answer> result) mutable {
         const auto* answer = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
         for (size_t i = 0; answer && i < answer->parts.size(); ++i) {
           if (const auto* item = std::get_if<api::ItemAnswer>(&answer->parts[i]))
@@ -368,7 +368,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
     };
   }
   if (step.phase == api::TransactionPhase::kDecide || step.phase == api::TransactionPhase::kCommit)
-    done = port.upkeep->after_indexes(std::move(done));
+    done = port.upkeep()->after_indexes(std::move(done));
   WriteCall write = step_call(call->request, call->keys, std::move(done), call->repeated, call->voucher);
   write.ticket = queued_ticket(*call);
   port.write(std::move(write), batch);
@@ -487,7 +487,7 @@ struct PartitionServer::ItemsRead {
     }
     const RoutesPtr routes = server.locks_.routes();
     PartitionPort* port = routes ? routes->port(partition) : nullptr;
-    if (port == nullptr || port->held != held) return done(api::not_leading("The replica was closed during the read"));
+    if (port == nullptr || port->held() != held) return done(api::not_leading("The replica was closed during the read"));
     const bool confirms = locked->needs_confirmation();
     confirms ? port->read(true, next_job()) : port->read_here(next_job());
   }
@@ -517,7 +517,7 @@ ReadCall PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<co
     return ChangesRead::job(std::make_shared<ChangesRead>(ChangesRead{items_, streams_, std::move(call), std::move(done)}));
   os::WorkTicket ticket = queued_ticket(*call);
   const auto voucher = synced ? raft::ReadVoucher{} : call->voucher;  // it is older than what the sync has applied
-  return {ItemsRead{*this, port.partition(), port.space(), port.held, std::move(call), std::move(done), synced},
+  return {ItemsRead{*this, port.partition(), port.space(), port.held(), std::move(call), std::move(done), synced},
           std::move(ticket), voucher};
 }
 

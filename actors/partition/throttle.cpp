@@ -197,7 +197,7 @@ cluster::LeadershipShare Throttle::share_of(model::TableId id, const std::string
     const double width = cluster::share_of_hashes(partition->range);
     narrowest = std::min(narrowest, width);
     const PartitionPort* port = routes->port(partition->id);
-    if (!port || !port->serving.load(std::memory_order_relaxed)) continue;
+    if (!port || !port->is_serving()) continue;
     ++led;
     hashes += width;
   }

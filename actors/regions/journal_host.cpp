@@ -47,7 +47,7 @@ JournalHost::JournalHost(JournalServices services, std::shared_ptr<const model::
     : services_(std::move(services)),
       table_(std::move(table)),
       partition_(std::move(partition)),
-      lead_term_(partition_->get()->lead_term),
+      lead_term_(partition_->get()->lead_term()),
       number_(number) {}
 
 // --- opening and closing
@@ -85,7 +85,7 @@ void JournalHost::start(cluster::JournalState stored) {
 
 bool JournalHost::serves(const model::Table& table, const PortSlot& partition) const {
   const os::MutexLock lock(mutex_);
-  return !closed_ && &partition == partition_.get() && partition.get()->lead_term == lead_term_ &&
+  return !closed_ && &partition == partition_.get() && partition.get()->lead_term() == lead_term_ &&
          table.replication->members.size() == table_->replication->members.size();
 }
 

@@ -49,7 +49,7 @@ std::shared_ptr<const JournalService::Journals> JournalService::journals() {
 
 std::shared_ptr<JournalHost> JournalService::host_of(const Journal& journal, const std::shared_ptr<PortSlot>& partition) {
   // The state from the disk may lack the removal of a member.
-  if (!partition->get() || !partition->get()->serving || !services_.node.has_confirmed_state()) return nullptr;
+  if (!partition->get() || !partition->get()->is_serving() || !services_.node.has_confirmed_state()) return nullptr;
   os::MutexLock lock(mutex_);
   if (stopped_) return nullptr;
   std::shared_ptr<JournalHost>& known = hosts_[journal.table->replication->journal];

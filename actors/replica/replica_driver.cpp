@@ -150,13 +150,13 @@ void refuse(ReplicaInput&& input) {
 
 ReplicaDriver::ReplicaDriver(ReplicaServices services, storage::PartitionState state,
                              std::shared_ptr<ReplicaMailbox> mailbox,
-                             std::unique_ptr<cluster::Replica> replica, ReplicaEvents events)
+                             std::unique_ptr<cluster::Replica> replica, std::unique_ptr<ReplicaOwner> owner)
     : services_(services),
       state_(std::move(state)),
       address_{state_.partition, state_.replica},
       mailbox_(std::move(mailbox)),
       replica_(std::move(replica)),
-      events_(std::move(events)),
+      owner_(std::move(owner)),
       snapshots_(services_.store, services_.applier, services_.snapshots, address_, mailbox_, *replica_,
                  snapshot_hooks()) {
   if (address_.partition) memory_.emplace(services_.memory, *replica_, mailbox_);
@@ -178,8 +178,8 @@ ReplicaSnapshots::Hooks ReplicaDriver::snapshot_hooks() {
     old_changes_ = storage::changes_of(state_);
     state_ = state;
     new_ranges_.clear();
-    if (events_.installed) events_.installed(state_);
-    if (events_.applied) events_.applied(*replica_);
+    tell(event::Installed{state_});
+    tell(event::Applied{});
   };
   hooks.installed = [this](uint64_t id) {
     submitted_id_ = id;
@@ -196,8 +196,8 @@ ReplicaDriver::~ReplicaDriver() {
   for (ReplicaInput& input : inputs_) refuse(std::move(input));
   for (auto& [input, since] : deferred_) refuse(std::move(input));
   abandon_clients();
-  leader_.reset();
-  if (events_.closed) events_.closed(state_);
+  leading_.reset();
+  tell(event::Closed{state_});
 }
 
 // Answers all that waits, where nothing more will happen to it here.
@@ -262,7 +262,7 @@ bool ReplicaDriver::drain(bool may_be_long) {
          std::to_string(replica_->failure()->index));
   }
   count_memory();
-  if (events_.turned) events_.turned(*replica_, contact_);
+  tell(event::TurnEnded{contact_});
   contact_.heard = contact_.ticked = false;
   return true;
 }
@@ -319,10 +319,10 @@ void ReplicaDriver::handle(Applied& applied, uint64_t now) {
   snapshots_.applied();
   // Before any read is let through that is to see the split.
   for (; !new_ranges_.empty() && new_ranges_.front().index <= applied.index; new_ranges_.pop_front()) {
-    if (events_.split) events_.split(*replica_, new_ranges_.front().range, new_ranges_.front().epoch);
+    tell(event::Split{new_ranges_.front().range, new_ranges_.front().epoch});
   }
-  if (events_.applied) events_.applied(*replica_);
-  if (leader_) leader_->observe(state_.space);
+  tell(event::Applied{});
+  if (LeaderRole* role = leader_role()) role->observe(state_.space);
 }
 
 void ReplicaDriver::handle(ItemsSynced& synced, uint64_t now) {
@@ -396,9 +396,9 @@ void ReplicaDriver::handle(Transfer& transfer, uint64_t now) {
   (void)replica_->transfer_leadership(transfer.to, now);  // whoever wished it sees what came of it
 }
 void ReplicaDriver::handle(LeaderInput& input, uint64_t) {
-  if (leader_) {
-    leader_->handle(input);
-    if (services_.room) services_.room->set_stalled_backlog(leader_->has_stalled_backlog());
+  if (LeaderRole* role = leader_role()) {
+    role->handle(input);
+    if (services_.room) services_.room->set_stalled_backlog(role->has_stalled_backlog());
     return;
   }
   refuse(std::move(input));
@@ -425,19 +425,18 @@ void ReplicaDriver::unpark(uint64_t now) {
 // ----------------------------------------------------------------------------------------------------------
 
 void ReplicaDriver::change_role(const raft::SoftState& soft) {
-  if (events_.role_changed) events_.role_changed(soft);
+  tell(event::RoleChanged{soft});
   const raft::Term term = soft.role == raft::Role::kLeader ? soft.term : 0;
-  if (std::exchange(lead_term_, term) == term) return;
-  leader_.reset();
-  commit_wait_ = {};
+  if (term == (leading_ ? leading_->term : 0)) return;
+  leading_.reset();
   if (services_.room) services_.room->set_stalled_backlog(false);
-  if (term != 0 && events_.elected) leader_ = events_.elected(*replica_);
+  if (term != 0) leading_ = Leading{.term = term, .role = owner_->make_leader_role(*replica_)};
 }
 
 void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
   if (out.soft_state) change_role(*out.soft_state);
-  if (leader_ && (out.serving || out.state_changed)) leader_->observe(state_.space);
-  if (out.serving && events_.serving_changed) events_.serving_changed(*replica_);
+  if (LeaderRole* role = leader_role(); role && (out.serving || out.state_changed)) role->observe(state_.space);
+  if (out.serving) tell(event::ServingChanged{});
   // Sent first: the others work while this one syncs.
   if (!out.messages.empty()) {
     STATOR_ASSERT(services_.sender != nullptr, "a cluster of one has no peers");
@@ -446,7 +445,7 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
   }
   persist(std::move(out.persist));
   // Before anyone hears that it is applied.
-  if (out.state_changed && events_.state_changed) events_.state_changed(*replica_);
+  if (out.state_changed) tell(event::StateChanged{});
   apply(std::move(out.apply));
   for (const raft::SnapshotClose& close : out.snapshot_closes) snapshots_.close(close);
   for (const raft::SnapshotRequest& request : out.snapshot_requests) snapshots_.request(request);
@@ -473,10 +472,10 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
       snapshots_.install(std::move(work));
       continue;
     }
-    if (lead_term_ != 0 && !commit_wait_.is_timing() && !work.entries.empty()) {
+    if (leading_ && !leading_->commit_wait.is_timing() && !work.entries.empty()) {
       uint64_t bytes = 0;
       for (const raft::Entry& entry : work.entries) bytes += entry.data ? entry.data->size() : 0;
-      commit_wait_.proposed(work.entries.back().index, bytes, os::WorkClock::now());
+      leading_->commit_wait.proposed(work.entries.back().index, bytes, os::WorkClock::now());
     }
     storage::Submission submission;
     submission.update.replica = address_;
@@ -500,7 +499,7 @@ void ReplicaDriver::apply(std::vector<cluster::ApplyWork> works) {
     const bool split = state_.applied.range_epoch != work.state.range_epoch;
     state_.applied = std::move(work.state);
     const cluster::AppliedState& now = state_.applied;
-    commit_wait_.committed(now.index, timer_.now());
+    if (leading_) leading_->commit_wait.committed(now.index, timer_.now());
     if (split) new_ranges_.push_back({now.index, now.range, now.range_epoch});
     storage::ApplyBatch batch;
     batch.state = state_;
@@ -602,7 +601,7 @@ void ReplicaDriver::answer(cluster::Answered answered) {
   STATOR_ASSERT(!client.empty(), "a token is answered once");
   if (auto* writer = std::get_if<Writer>(&client.mapped())) {
     timer_.update(writer->watch);
-    if (writer->watch.trace) writer->watch.trace->add_wait(commit_wait_.since(writer->watch.arrival));
+    if (leading_ && writer->watch.trace) writer->watch.trace->add_wait(leading_->commit_wait.since(writer->watch.arrival));
     return writer->done(std::move(answered.result));
   }
   STATOR_ASSERT(!answered.result.ok(), "a read is answered by its job, or with an error");
@@ -612,8 +611,7 @@ void ReplicaDriver::answer(cluster::Answered answered) {
 void ReplicaDriver::fail(const std::string& why) {
   if (std::exchange(failed_, true)) return;
   spdlog::critical("partition {} stops on this node: {}", address_.partition.value, why);
-  if (events_.failed)
-    events_.failed(why);  // before anyone is answered: who asks then sees a node that is not ready
+  tell(event::Failed{why});  // before anyone is answered: who asks then sees a node that is not ready
   abandon_clients();
 }
 

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <variant>
 #include <vector>
 
 #include "actors/replica/commit_wait.h"
@@ -69,6 +70,7 @@ struct ReplicationLag {
   raft::Index entries = 0;  // that the slowest one misses
   std::vector<std::pair<model::ReplicaId, raft::Index>> members;  // what each one misses that has synced anything in this term
   bool complete = false;  // the members are the desired ones, and none misses more than a moment's entries
+  bool operator==(const ReplicationLag&) const = default;
 };
 // Nothing where the replica does not lead, or no time has passed since the last turn; one that rests, or is alone, has no ticks.
 inline std::optional<ReplicationLag> replication_lag(const cluster::Replica& leader, const ReplicaContact& contact) {
@@ -84,21 +86,49 @@ inline std::optional<ReplicationLag> replication_lag(const cluster::Replica& lea
   return lag;
 }
 
-// What the owner is told, on the actor's thread.
-struct ReplicaEvents {
-  std::function<void(const cluster::Replica&)> serving_changed;  // and whether it serves alone
-  std::function<void(const cluster::Replica&)> applied;  // rows are in items/: counts may have changed
-  std::function<void(cluster::Replica&)> state_changed;  // the state machine publishes something new
-  std::function<void(const raft::SoftState&)> role_changed;
-  std::function<std::unique_ptr<LeaderRole>(cluster::Replica&)> elected;  // the role lasts for this term
-  std::function<void(const cluster::Replica&, const ReplicaContact&)> turned;  // after each turn of the actor
-  // The partition has split: what is in items/ says so.
-  std::function<void(const cluster::Replica&, const model::KeyRange&, uint32_t epoch)> split;
-  // A snapshot took the place of the rows: they lie in another space now.
-  std::function<void(const storage::PartitionState&)> installed;
-  std::function<void(const std::string&)> failed;  // for good: why
-  std::function<void(const storage::PartitionState&)>
-      closed;  // the last word: nothing of this replica comes after it
+// What a replica tells its owner. The references are valid during the call only.
+namespace event {
+// Comes before any message of the new term is sent.
+struct RoleChanged {
+  const raft::SoftState& soft;
+};
+// The replica has begun or ceased to serve, or to serve alone.
+struct ServingChanged {};
+// The state machine publishes something new. Comes before the Applied that includes it.
+struct StateChanged {};
+// Rows are in items/. Comes before the reads and responses that depend on them.
+struct Applied {};
+// The rows in items/ are those of a smaller range. Comes before the Applied that includes the split.
+struct Split {
+  const model::KeyRange& range;
+  uint32_t epoch = 0;
+};
+// A snapshot has replaced the rows, which are in another space now. Applied follows.
+struct Installed {
+  const storage::PartitionState& state;
+};
+struct TurnEnded {
+  const ReplicaContact& contact;
+};
+// The replica has stopped for good. Comes before its clients get their errors.
+struct Failed {
+  const std::string& why;
+};
+// The last event.
+struct Closed {
+  const storage::PartitionState& state;
+};
+}  // namespace event
+using ReplicaEvent = std::variant<event::RoleChanged, event::ServingChanged, event::StateChanged, event::Applied, event::Split,
+                                  event::Installed, event::TurnEnded, event::Failed, event::Closed>;
+
+// All calls come from the thread that runs the replica's turn, one at a time.
+class ReplicaOwner {
+ public:
+  virtual ~ReplicaOwner() = default;
+  virtual void handle(const cluster::Replica& replica, const ReplicaEvent& event) = 0;
+  // Returns what the replica does as the leader of the term that it has just won, or null if there is nothing.
+  virtual std::unique_ptr<LeaderRole> make_leader_role(cluster::Replica& /*replica*/) { return nullptr; }
 };
 
 // Requests that came before the only voter serves wait here; more are refused (docs/internals/bounds.md). In a group of
@@ -110,7 +140,7 @@ class ReplicaDriver {
   // `state` is the partition's state row as of the replica's applied index.
   ReplicaDriver(ReplicaServices services, storage::PartitionState state,
                 std::shared_ptr<ReplicaMailbox> mailbox, std::unique_ptr<cluster::Replica> replica,
-                ReplicaEvents events);
+                std::unique_ptr<ReplicaOwner> owner);
   // Answers everything that still waits.
   ~ReplicaDriver();
 
@@ -125,9 +155,17 @@ class ReplicaDriver {
     net::Done done;
     WriteTimer::Watch watch = {};
   };
+  // What the driver has for one term as the leader.
+  struct Leading {
+    raft::Term term = 0;
+    CommitWait commit_wait = {};
+    std::unique_ptr<LeaderRole> role = nullptr;  // null in the metadata group
+  };
   // A call that the replica holds, by its token.
   using Client = std::variant<Writer, ReadCall>;
 
+  void tell(const ReplicaEvent& event) const { owner_->handle(*replica_, event); }
+  LeaderRole* leader_role() const { return leading_ ? leading_->role.get() : nullptr; }
   void take_inputs();
   // Passes the inputs to the replica. Returns false as drain() does.
   bool handle_inputs(bool may_be_long);
@@ -184,13 +222,12 @@ class ReplicaDriver {
   const storage::ReplicaAddress address_;
   const std::shared_ptr<ReplicaMailbox> mailbox_;
   const std::unique_ptr<cluster::Replica> replica_;
-  const ReplicaEvents events_;
+  const std::unique_ptr<ReplicaOwner> owner_;
 
   std::vector<ReplicaInput> inputs_;
   std::unordered_map<cluster::Token, Client> clients_;
   cluster::Token next_token_ = 1;
   WriteTimer timer_{services_.sender != nullptr};
-  CommitWait commit_wait_;  // of this term as the leader
   std::deque<ReplicaInput> parked_;
   std::optional<ReplicaMemory> memory_;  // none for group 0, which must never wait for tables, and after a failure
   std::list<std::pair<ReplicaInput, os::WorkClock::time_point>> deferred_;  // each with its time of arrival
@@ -210,8 +247,7 @@ class ReplicaDriver {
   };
   std::deque<NewRange> new_ranges_;  // of splits that are being applied
   ReplicaContact contact_;
-  raft::Term lead_term_ = 0;            // 0 unless the replica leads
-  std::unique_ptr<LeaderRole> leader_;  // null unless it leads a partition
+  std::optional<Leading> leading_;  // empty unless the replica leads
   bool failed_ = false;
   bool started_ = false;  // the first turn has outputs without any input
 };

@@ -139,7 +139,7 @@ bool PartitionCaller::suits_followers(const PartitionCall& call) const {
 void PartitionCaller::serve_for_peer(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done,
                                      RequestBatch* batch) {
   PartitionPort* port = call->applied_min == ReadFloor::kUnknown ? nullptr : routes.port(call->partition);
-  if (!port || port->serving.load(std::memory_order_acquire)) return server_.serve(routes, call, std::move(done), batch);
+  if (!port || port->is_serving()) return server_.serve(routes, call, std::move(done), batch);
   const PartitionRoute* route = routes.route(call->partition);
   if (!route || !suits_followers(*call) || !may_read_here(*port, *route, call->applied_min))
     return done(api::not_leading("This replica cannot serve the read now"));
@@ -177,14 +177,13 @@ model::NodeId PartitionCaller::choose_reader(const Routes& routes, model::Partit
 // Default reads look fresh (docs/internals/protocols.md, protocol 12).
 bool PartitionCaller::may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index floor) const {
   if (!port.has_applied(floor)) return false;
-  if (port.serving.load(std::memory_order_acquire)) return true;
+  if (port.is_serving()) return true;
   if (!port.abilities(peers_->own_verdict()).serves_reads) return false;
   model::NodeId leader(route.leader.load(std::memory_order_acquire));
   if (!leader || !peers_->connected(leader)) return false;
   // A group that rests says nothing: the link's heartbeats are its contact.
-  if (!port.awake.load(std::memory_order_acquire)) return true;
-  return steady_millis() - port.leader_heard_ms.load(std::memory_order_relaxed) <
-         std::chrono::milliseconds(kLeaderContactMax).count();
+  if (!port.is_awake()) return true;
+  return steady_millis() - port.leader_heard_ms() < std::chrono::milliseconds(kLeaderContactMax).count();
 }
 
 void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
@@ -230,7 +229,7 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
       note_asked_node(*attempt, peers_->self());
       return server_.read_here(*port, call, std::move(done), batch);
     }
-    if (const model::NodeId follower = port && port->voter ? model::NodeId{} : choose_follower(*routes, *route, *attempt))
+    if (const model::NodeId follower = port && port->is_voter() ? model::NodeId{} : choose_follower(*routes, *route, *attempt))
       return forward(routes, follower, Role::kFollower, attempt, batch);
   }
   ask_leader(routes, *route, attempt, batch);
@@ -263,7 +262,7 @@ void PartitionCaller::ask_leader(const RoutesPtr& routes, PartitionRoute& route,
     // copied each time that the function is moved.
     auto done = [this, attempt = attempt, routes = routes, &route](api::Result<api::Answer> result) {
       if (const PartitionPort* port = routes->port(attempt->call->partition))
-        update_floor(route.floor, *attempt, result, port->applied.load(std::memory_order_acquire));
+        update_floor(route.floor, *attempt, result, port->applied());
       answered(attempt, std::move(result));
     };
     if (call->partition == model::PartitionId{}) return peers_->change_tables(*call, std::move(done));
@@ -282,7 +281,7 @@ void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, Role ro
   if (batch) together.emplace(batch->burst());
   // A voter might lead, and acknowledge newer writes, before the response arrives.
   const PartitionPort* port = routes->port(call->partition);
-  if (port && may_be_vouched_for(*call)) call->voucher = {port->replica(), port->term};
+  if (port && may_be_vouched_for(*call)) call->voucher = {port->replica(), port->term()};
   // Group 0 does not remember its refusals, so a first copy that arrives late could still do what the second one was refused.
   const bool follows_leader = role == Role::kLeader && call->partition != model::PartitionId{};
   const ForwardedCalls::Ticket ticket = forwarded_.add(attempt, follows_leader ? to : model::NodeId{});
@@ -337,7 +336,7 @@ void PartitionCaller::hedge(ForwardedCalls::Ticket ticket, model::NodeId first) 
   const auto known = routes->routes.at(call->partition);
   const model::NodeId leader(known->leader.load(std::memory_order_acquire));
   const PartitionPort* port = routes->port(call->partition);
-  const bool followers_may_serve = call->applied_min != ReadFloor::kUnknown && (port == nullptr || !port->voter);
+  const bool followers_may_serve = call->applied_min != ReadFloor::kUnknown && (port == nullptr || !port->is_voter());
   // The leader comes first, because it is the least likely to be behind.
   model::NodeId second = leader;
   if (followers_may_serve && (!leader || leader == first || hedges_.is_slow(leader, now))) {

@@ -53,7 +53,7 @@ size_t RoutedBatch::reserve_results(const Routes& routes) const {
   for (uint32_t i = 0; i < keys_.size() && reserved < model::kBatchGetResponseMax; ++i) {
     const PartitionPort* port = routes.port(routes.map.find(part(i)->table_name)->at(keys_[i]).id);
     if (port == nullptr || static_cast<const api::GetItemRequest&>(*part(i)).projection) continue;
-    const uint64_t bytes = std::min<uint64_t>(port->bytes / std::max<uint64_t>(port->items, 1), kSmallBatchBytes);
+    const uint64_t bytes = std::min<uint64_t>(port->bytes() / std::max<uint64_t>(port->items(), 1), kSmallBatchBytes);
     if (bytes <= os::ResultMemory::kUncountedBytes) continue;
     reserved += bytes;
     // Large batches leave half of the budget for the JSON of their responses, and for other requests.

@@ -31,10 +31,9 @@ class DefaultReadTest : public RouterTest {
     state.applied.index = applied;
     const storage::ApplyBatch batch{state, {}, {}, {}};
     EXPECT_TRUE(store_->items().apply({&batch, 1}).ok());
-    const auto port = std::make_shared<PartitionPort>(state, readers_, mailbox_);
-    port->upkeep = std::make_shared<UpkeepPort>(mailbox_, 1);
-    port->voter = true;
-    port->applied = applied;
+    const auto port =
+        std::make_shared<PartitionPort>(state, readers_, mailbox_, std::make_shared<UpkeepPort>(mailbox_, 1), nullptr);
+    port->publish_turn({.is_voter = true});
     const auto slot = std::make_shared<PortSlot>();
     slot->fill(port);
     Routes routes = *router_->routes();
@@ -58,14 +57,14 @@ TEST_F(DefaultReadTest, TheLeaderServesTheFirstReadAndAFollowerThatHasCaughtUpTh
   applied_ = 10;
   EXPECT_EQ(get(), (Asked{{2, 0}}));
   EXPECT_EQ(get(), (Asked{{2, 10}}));
-  port.applied = 10;
+  port.publish_applied(10, {});
   EXPECT_EQ(get(), Asked{});
 }
 
 TEST_F(DefaultReadTest, ALeaderThatWasReplacedDoesNotServeBelowTheFloor) {
   PartitionPort& port = add_replica(applied_ = 10);
   get();
-  port.serving = true;
+  port.publish_serving(true, false);
   ASSERT_EQ(get(), Asked{});
   applied_ = 12;
   ASSERT_TRUE(execute("PutItem", cluster::put("a", "1")).ok());
@@ -77,7 +76,7 @@ TEST_F(DefaultReadTest, TheWaitForAReaderIsMeasuredOnAFollowerAndOnALeader) {
   PartitionPort& port = add_replica(applied_ = 10);
   get();
   for (const bool serving : {false, true}) {
-    port.serving = serving;
+    port.publish_serving(serving, false);
     asked_nodes_.clear();
     RequestBatch batch(readers_, false);  // holds the read back until its flush
     const auto trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
@@ -103,7 +102,7 @@ TEST_F(DefaultReadTest, AWriteThatThisNodeLedCountsAfterItsReplicaHasMovedAway) 
   std::vector<ReplicaInput> inputs;
   mailbox_->take(inputs);
   ASSERT_EQ(inputs.size(), 1U);
-  port.applied = 11;
+  port.publish_applied(11, {});
   router_->publish(without_replica);
   route().leader = 2;
   std::get<WriteCall>(inputs[0]).done(api::Answer(api::ItemAnswer{}));
@@ -143,6 +142,27 @@ TEST_F(DefaultReadTest, AWriteToAStronglyConsistentTableMakesTheFloorUnknown) {
   ASSERT_EQ(get(), (Asked{{2, 10}}));
   ASSERT_TRUE(execute("PutItem", cluster::put("a", "1")).ok());
   EXPECT_EQ(get(), (Asked{{2, 0}}));
+}
+
+TEST_F(DefaultReadTest, ALeadersStatusLastsForOneTerm) {
+  PartitionPort& port = add_replica(10);
+  const auto change_role = [&port](raft::Role role, raft::Term term) {
+    raft::SoftState soft;
+    soft.role = role;
+    soft.term = term;
+    return port.publish_role(soft);
+  };
+  EXPECT_EQ(port.leader_status(), nullptr);
+  EXPECT_TRUE(change_role(raft::Role::kLeader, 2));
+  port.publish_serving(true, false);
+  EXPECT_FALSE(change_role(raft::Role::kLeader, 2));
+  const auto first_term = port.leader_status();
+  ASSERT_NE(first_term, nullptr);
+  EXPECT_FALSE(change_role(raft::Role::kFollower, 3));
+  EXPECT_EQ(port.leader_status(), nullptr);
+  EXPECT_NE(first_term->serving_since_ms, 0) << "a reader keeps its snapshot";
+  EXPECT_TRUE(change_role(raft::Role::kLeader, 4));
+  EXPECT_EQ(*port.leader_status(), LeaderStatus{});
 }
 
 TEST(ReadFloor, AReadThatBeganBeforeTheFloorWasForgottenDoesNotConfirmIt) {

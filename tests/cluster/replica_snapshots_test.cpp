@@ -12,6 +12,7 @@
 #include "actors/replica/store_view.h"
 #include "actors/runtime/ticker.h"
 #include "storage/files/env_memory.h"
+#include "tests/cluster/test_owner.h"
 #include "tests/cluster/local_cluster.h"
 #include "tests/unit/cluster/cluster_testing.h"
 
@@ -68,19 +69,20 @@ class Site final : public MessageSender {
     auto opened = open_partition(services, partition, partition.replicas[number_], recovered, config);
     ASSERT_TRUE(opened.ok()) << opened.error().text();
     space_ = opened->state.space;
-    ReplicaEvents events;
-    events.serving_changed = [this](const cluster::Replica& replica) { serving = replica.serving(); };
-    events.installed = [this](const storage::PartitionState& state) {
-      space_ = state.space;
-      ++installs;
-    };
-    events.applied = [this](const cluster::Replica& replica) { applied = replica.applied_index(); };
-    events.failed = [](const std::string& why) { ADD_FAILURE() << why; };
+    auto owner = std::make_unique<TestOwner>([this](const cluster::Replica& replica, const ReplicaEvent& told) {
+      if (std::holds_alternative<event::ServingChanged>(told)) serving = replica.serving();
+      if (std::holds_alternative<event::Applied>(told)) applied = replica.applied_index();
+      if (const auto* failed = std::get_if<event::Failed>(&told)) ADD_FAILURE() << failed->why;
+      if (const auto* installed = std::get_if<event::Installed>(&told)) {
+        space_ = installed->state.space;
+        ++installs;
+      }
+    });
     mailbox->push(Configure{cluster::test_table()});
     if (first) mailbox->push(Campaign{});
     spawn_partition_actor(*system_, mailbox,
                         std::make_unique<ReplicaDriver>(services, std::move(opened->state), mailbox,
-                                                        std::move(opened->replica), std::move(events)),
+                                                        std::move(opened->replica), std::move(owner)),
                         std::make_shared<TurnQueue>());
   }
   // As Node::stop() does it.

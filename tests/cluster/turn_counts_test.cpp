@@ -18,6 +18,7 @@
 #include "actors/runtime/inbox.h"
 #include "storage/files/env_memory.h"
 #include "tests/cluster/local_cluster.h"
+#include "tests/cluster/test_owner.h"
 #include "tests/unit/cluster/cluster_testing.h"
 
 namespace stator::actors {
@@ -40,7 +41,7 @@ class CountedStore {
  public:
   // Opens replica `number` of a group of two.
   std::shared_ptr<Turns> open(model::PartitionId id, size_t number, MessageSender& sender,
-                              const std::shared_ptr<ReplicaMailbox>& mailbox, const ReplicaEvents& events,
+                              const std::shared_ptr<ReplicaMailbox>& mailbox, const TestOwner::Handler& events,
                               std::function<void()> wake_actor) {
     cluster::Partition partition;
     partition.id = id;
@@ -49,8 +50,10 @@ class CountedStore {
     partition.first_leader = partition.replicas.front().id;
     const ReplicaServices services{*store_, committer_, applier_, readers_, &sender};
     auto opened = open_partition(services, partition, partition.replicas[number], nullptr);
-    auto turns = std::make_shared<Turns>(
-        std::make_unique<ReplicaDriver>(services, opened->state, mailbox, std::move(opened->replica), events), queue_);
+    auto turns =
+        std::make_shared<Turns>(std::make_unique<ReplicaDriver>(services, opened->state, mailbox, std::move(opened->replica),
+                                                                std::make_unique<TestOwner>(events)),
+                                queue_);
     turns->belongs_to(std::make_unique<WakeCallback>(std::move(wake_actor)));
     mailbox->attach(std::make_unique<WakeCallback>([turns] { turns->wake(); }));
     return turns;
@@ -96,8 +99,9 @@ class CountedStore {
 class CountedReplica final : public MessageSender {
  public:
   explicit CountedReplica(size_t number) {
-    ReplicaEvents events;
-    events.serving_changed = [this](const cluster::Replica& replica) { serving = replica.serving(); };
+    const auto events = [this](const cluster::Replica& replica, const ReplicaEvent& told) {
+      if (std::holds_alternative<event::ServingChanged>(told)) serving = replica.serving();
+    };
     turns_ = store_.open(model::PartitionId(5), number, *this, mailbox_, events, [this] {
       ++actor_wakes;
       ++pending_wakes_;
