@@ -59,7 +59,7 @@ class RequestTrace {
   }
   // The request has waited so long for other work. Only the longest wait is kept, because those of its parts overlap.
   void add_wait(WorkClock::duration time) {
-    const auto micros = static_cast<uint32_t>(std::clamp<int64_t>(time / std::chrono::microseconds(1), 0, UINT32_MAX));
+    const uint32_t micros = to_micros(time);
     if (micros > wait_micros_.load(kRelaxed)) wait_micros_.store(micros, kRelaxed);
   }
   std::chrono::microseconds longest_wait() const { return std::chrono::microseconds(wait_micros_.load(kRelaxed)); }
@@ -115,9 +115,10 @@ class RequestTrace {
   static constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
   static constexpr uint64_t kPlaceNodes = uint64_t{1} << 20;
 
-  uint32_t age_micros(WorkClock::time_point now) const {
-    return static_cast<uint32_t>(std::clamp<int64_t>((now - start_) / std::chrono::microseconds(1), 0, UINT32_MAX));
+  static uint32_t to_micros(WorkClock::duration time) {
+    return static_cast<uint32_t>(std::clamp<int64_t>(time / std::chrono::microseconds(1), 0, UINT32_MAX));
   }
+  uint32_t age_micros(WorkClock::time_point now) const { return to_micros(now - start_); }
   void add(Phase phase, uint32_t micros) {
     std::atomic<uint32_t>& sum = micros_[static_cast<size_t>(phase)];
     sum.store(sum.load(kRelaxed) + micros, kRelaxed);
