@@ -158,7 +158,7 @@ class PartitionPort {
 
   // --- Written by other parts of the node
 
-  // The replica is no longer placed here. It stops serving now, and its log and rows are deleted when its actor has ended.
+  // The replica is no longer placed here. Its log and rows are deleted when its actor has ended.
   void drop();
   // For FolderKeeper.
   void set_change_log_bytes(uint64_t bytes) { change_log_bytes_ = bytes; }

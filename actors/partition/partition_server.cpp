@@ -288,7 +288,7 @@ void PartitionServer::serve_search(PartitionPort& port, ReadCall search) {
 void PartitionServer::write(const Routes& routes, PartitionPort& port, const PartitionCall& call, WriteCall write,
                             RequestBatch* batch) {
   if (!call.table || !call.table->strong()) [[likely]] {
-    write.ticket = queued_ticket(call);
+    if (!write.ticket.trace) write.ticket = queued_ticket(call);
     return port.write(std::move(write), batch);
   }
   if (!std::holds_alternative<cluster::action::ClientWrite>(write.action)) return write.done(api::consistency_is_changing());
@@ -296,6 +296,7 @@ void PartitionServer::write(const Routes& routes, PartitionPort& port, const Par
   if (auto refused = port.room()->refuse_in_journal(0)) return write.done(api::Failure(std::move(*refused)));
   if (auto running = check_journal(*call.table); !running) return write.done(api::Failure(std::move(running).error()));
   const bool in_batch = call.operation().kind() == api::OperationKind::kBatch;
+  write.ticket = {};  // the journal has its own deadline
   if (call.trace) call.trace->enter(model::RequestPhase::kReplication, os::WorkClock::now());
   strong_->write({call.table, *routes.ports.get(call.partition), std::move(write), call.deadline, in_batch});
 }
@@ -378,7 +379,11 @@ void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, con
                                   net::Done done, RequestBatch* batch) {
   auto gathered = std::make_shared<Gather<WrittenPart>>(
       call->batch().parts.size(), [done = std::move(done)](auto parts) mutable { done(answer_of_writes(std::move(parts))); });
-  const bool is_long = is_long_batch(call->batch().parts.size(), [&call](size_t i) { return call->batch_part(i).get(); });
+  uint64_t bytes = 0;
+  for (size_t i = 0; i < call->batch().parts.size(); ++i) {
+    if (const auto* part = dynamic_cast<const api::WriteRequest*>(call->batch_part(i).get())) bytes += part->put_bytes();
+  }
+  const os::WorkTicket ticket = queued_ticket(*call);  // the parts wait together
   // Queued one by one, they share a log entry there.
   for (size_t i = 0; i < call->batch().parts.size(); ++i) {
     auto written = [gathered, i](api::Result<api::Answer> result) {
@@ -387,7 +392,7 @@ void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, con
     };
     write(routes, port, *call,
           {cluster::item_action(call->batch_part(i), call->keys[i]), call->remembered_id(call->batch().parts[i]),
-           std::move(written), call->repeated, {}, is_long},
+           std::move(written), call->repeated, ticket, bytes > kLargeBatchBytes},
           batch);
   }
 }

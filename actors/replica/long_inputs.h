@@ -35,22 +35,11 @@ inline bool is_long_write(std::span<const api::RequestPtr> parts) {
   return work > kLongConditionWork;
 }
 
-// `part_at` returns a pointer to the request with that number. The parts of a batch have no conditions, and a large item makes
-// its batch large, so the result holds for each part.
-bool is_long_batch(size_t parts, const auto& part_at) {
-  static_assert(kLargeBatchBytes <= kLargeItemBytes);
-  uint64_t bytes = 0;
-  for (size_t i = 0; i < parts; ++i) {
-    if (const auto* write = dynamic_cast<const api::WriteRequest*>(part_at(i))) bytes += write->put_bytes();
-  }
-  return bytes > kLargeBatchBytes;
-}
-
 inline bool is_long_input(const ReplicaInput& input) {
   if (const auto* loaded = std::get_if<RowsLoaded>(&input)) return std::ranges::any_of(loaded->rows, is_large_row);
   const auto* write = std::get_if<WriteCall>(&input);
   if (write == nullptr) return false;
-  if (write->is_long) return *write->is_long;
+  if (write->in_large_batch) return true;
   if (const auto* one = std::get_if<cluster::action::ClientWrite>(&write->action)) return is_long_write({&one->request, 1});
   if (const auto* step = std::get_if<cluster::action::TransactionStep>(&write->action))
     return is_long_write(step->request->parts);

@@ -92,7 +92,7 @@ namespace event {
 struct RoleChanged {
   const raft::SoftState& soft;
 };
-// The replica has begun or ceased to serve, or to serve alone.
+// The replica has begun or ceased to serve.
 struct ServingChanged {};
 // The state machine publishes something new. Comes before the Applied that includes it.
 struct StateChanged {};
@@ -107,6 +107,7 @@ struct Split {
 struct Installed {
   const storage::PartitionState& state;
 };
+// Only this event tells that the replica no longer serves alone, as when a second voter has joined.
 struct TurnEnded {
   const ReplicaContact& contact;
 };

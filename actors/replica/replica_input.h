@@ -33,7 +33,7 @@ struct WriteCall {
   net::Done done;
   bool repeated = false;  // cluster::Command's, as the others
   os::WorkTicket ticket = {};
-  std::optional<bool> is_long = std::nullopt;  // is_long_batch() of its batch, if it is part of one
+  bool in_large_batch = false;  // see long_inputs.h
 };
 
 // A step of a transaction. `keys`: of its parts.

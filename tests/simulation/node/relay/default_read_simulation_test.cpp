@@ -37,7 +37,11 @@ class DefaultReadRun final : public RelayRun {
       write_and_read(paused);
       await_rest();
       paused.machine.stands_until = now() + (2'500 * kMillisecond);
-      sleep(paused.machine.stands_until + delay - now());
+      // The election begins before the connections are given up, and its messages would wait in the node's sockets.
+      cluster_.deafen(paused);
+      sleep(paused.machine.stands_until - now());
+      Network::get().heal();
+      sleep(delay);
       write_and_read(paused);
       await_rest();
     }
