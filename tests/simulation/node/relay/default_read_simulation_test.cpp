@@ -36,12 +36,12 @@ class DefaultReadRun final : public RelayRun {
       Host& paused = leader();
       write_and_read(paused);
       await_rest();
-      paused.machine.stands_until = now() + (2'500 * kMillisecond);
-      // The election begins before the connections are given up, and its messages would wait in the node's sockets.
-      cluster_.deafen(paused);
-      sleep(paused.machine.stands_until - now());
+      paused.machine.stands_until = now() + (4 * kSecond);
+      // The gap needs an election that takes place after the others have given up their connections to the node.
+      cut_both_ways(host((paused.number % 3) + 1), host(((paused.number + 1) % 3) + 1));
+      sleep(1'700 * kMillisecond);
       Network::get().heal();
-      sleep(delay);
+      sleep(paused.machine.stands_until + delay - now());
       write_and_read(paused);
       await_rest();
     }
@@ -102,7 +102,6 @@ TEST(DefaultReadSimulation, ANodeWithoutAMajorityServesNone) {
   for_each_seed(simulation::Seeds::of_environment(2), [](uint64_t seed) { DefaultReadRun(seed).isolate_each_node(); });
 }
 
-// About half of the seeds meet the gap.
 TEST(DefaultReadSimulation, AResumedLeaderSeesItsWrites) {
   for_each_seed(simulation::Seeds::of_environment(20), [](uint64_t seed) { DefaultReadRun(seed).resume_a_leader(); });
 }
