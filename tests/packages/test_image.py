@@ -58,7 +58,8 @@ def test_it_serves_as_its_own_user_and_is_healthy_only_meanwhile(container):
     with container.running() as process:
         assert f"Uid:\t{int(container.execute('id', '-u', 'stator')[1])}\t" in (process / "status").read_text()
         table = tables.create(client_of(container))
-        assert table in container.execute("stator", "table", "list")[1]
+        # The output is checked inside, because on a busy machine it once did not arrive through buildah.
+        assert container.execute("sh", "-c", f"stator table list | grep -F {table}")[0] == 0
     assert not container.is_healthy()
 
 
