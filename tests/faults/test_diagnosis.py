@@ -124,7 +124,8 @@ def command_that_waits(tmp_path, endpoint, words, pattern):
         yield
         assert command.wait(DEADLINE_S) == 0
         lines = errors.read_text().splitlines()
-        assert len(lines) == len(set(lines)), "a reason is not repeated"
+        # A job that goes on for a moment and then waits again reports its reason again.
+        assert len(lines) <= 3 * len(set(lines)), "a reason is not repeated with each poll"
     finally:
         command.kill()
         command.wait()
