@@ -80,6 +80,10 @@ def test_an_expired_certificate_is_named_and_nobody_is_told_to_restart(nodes):
 
 
 def test_the_reasons_why_a_node_is_down_are_told_apart(nodes, tmp_path):
+    # An orderly stop stores the metadata. Without it, node 3 would later know no peers to report on.
+    nodes.terminate(3)
+    nodes.launch(3)
+    nodes.wait_until_healthy()
     nodes.pause(3)
     assert_node_3_is_down(nodes, "it is silent", "Resume the node")
     nodes.kill(3)
@@ -90,7 +94,7 @@ def test_the_reasons_why_a_node_is_down_are_told_apart(nodes, tmp_path):
     assert_node_3_is_down(nodes, "it shows a certificate from another authority", "Give it the others' authority.crt")
     own = f"https://127.0.0.1:{nodes.places[2].admin_port}"
     from_3 = ["cluster", "status", "--admin", own, "--ca-bundle", nodes.files(3) / "authority.crt", "--admin-token-file", nodes.files(3) / "admin.token"]
-    wait_until(lambda: "it may be the one that you asked" in commands.run(*from_3).stdout, "node 3 does not blame only its peers")
+    wait_until(lambda: "it may be the one that you asked" in commands.run(*from_3).stdout, lambda: commands.run(*from_3).stdout)
     asked = commands.run("cluster", "status", "--peers", nodes.peers.split(",")[2], "--certs", nodes.secrets).stdout
     assert "certificate verify failed" in asked and "check the certificates" in asked
 
