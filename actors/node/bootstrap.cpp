@@ -9,7 +9,7 @@
 #include "actors/metadata/membership.h"
 #include "cluster/metadata/agreement.h"
 #include "monitoring/connection_fault.h"
-#include "monitoring/repeated_error.h"
+#include "monitoring/log_limiter.h"
 
 namespace stator::actors {
 namespace {
@@ -192,8 +192,8 @@ void Bootstrap::try_to_join(const JobStep& step) {
     if (!identified.ok()) {
       unreachable_.set(net::to_string(seed) + ": " + identified.error().text);
       if (is_rejected_certificate(monitoring::classify_connection_error(identified.error().text))) {
-        static monitoring::RepeatedError error;
-        error.log("this node cannot join; check its --cluster-certs: {}", *unreachable_.get());
+        static monitoring::LogLimiter limiter;
+        limiter.log_error("this node cannot join; check its --cluster-certs: {}", *unreachable_.get());
       }
       return step.fail(*unreachable_.get());
     }

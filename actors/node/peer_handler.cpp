@@ -10,7 +10,7 @@
 #include "actors/runtime/ticker.h"
 #include "cluster/wire/administer_messages.h"
 #include "monitoring/audit_log.h"
-#include "monitoring/repeated_error.h"
+#include "monitoring/log_limiter.h"
 
 namespace stator::actors {
 namespace {
@@ -187,9 +187,9 @@ void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::Lin
   } else {
     return spdlog::debug("a message of an unknown kind is dropped kind={} node={}", kind, from.id.value);
   }
-  static monitoring::RepeatedError error;
-  error.log("a message is dropped, because it cannot be read; check its sender's build and memory kind={} node={}", kind,
-            from.id.value);
+  static monitoring::LogLimiter limiter;
+  limiter.log_error("a message is dropped, because it cannot be read; check its sender's build and memory kind={} node={}", kind,
+                    from.id.value);
 }
 
 void PeerHandler::request(const net::LinkIdentity& from, uint16_t kind, net::LinkBody body,

@@ -9,7 +9,7 @@
 #include "api/regions/definition_step.h"
 #include "cluster/replica/disk_room.h"
 #include "model/checksum.h"
-#include "monitoring/repeated_error.h"
+#include "monitoring/log_limiter.h"
 #include "net/regions/region_messages.h"
 
 namespace stator::actors {
@@ -109,9 +109,9 @@ void JournalHost::call(const api::JournalRequest& request, Time deadline, net::D
     if (closed_ || !voter_) return;
     const uint16_t sender = envelope->address.sender;
     if (const raft::Violation violation = voter_->receive(std::move(*envelope)); violation != raft::Violation::kNone) {
-      static monitoring::RepeatedError error;
-      error.log("a message is dropped, because a region {} table={} voter={}", raft::describe_violation(violation),
-                request.table_name, sender);
+      static monitoring::LogLimiter limiter;
+      limiter.log_error("a message is dropped, because a region {} table={} voter={}", raft::describe_violation(violation),
+                        request.table_name, sender);
     }
     return run();
   }

@@ -15,7 +15,7 @@
 #include "actors/replica/turn_pass.h"
 #include "actors/runtime/clock.h"
 #include "cluster/items/item_machine.h"
-#include "monitoring/repeated_error.h"
+#include "monitoring/log_limiter.h"
 #include "storage/items/shared_space.h"
 
 namespace stator::actors {
@@ -357,8 +357,8 @@ void ReplicaDriver::handle(Step& step, uint64_t now) {
   const bool admitted = !append || !room || room->admit(*append, replica_->node().last_index());
   const raft::Violation violation = admitted ? replica_->step(std::move(step.message), now) : raft::Violation::kNone;
   if (violation != raft::Violation::kNone) [[unlikely]] {
-    static monitoring::RepeatedError error;
-    error.log("a message is dropped, because a replica {} partition={} replica={} leader={} term={}",
+    static monitoring::LogLimiter limiter;
+    limiter.log_error("a message is dropped, because a replica {} partition={} replica={} leader={} term={}",
               raft::describe_violation(violation), address_.partition.value, from.value, replica_->leader().value,
               replica_->node().term());
   }

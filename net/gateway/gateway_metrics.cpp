@@ -159,11 +159,11 @@ void GatewayMetrics::record_refusal(const api::Error& error) {
 }
 
 void GatewayMetrics::record_exception(const std::exception& exception) noexcept {
-  exceptions_.log("a request failed with an exception: {}", exception.what());
+  exceptions_.log_error("a request failed with an exception: {}", exception.what());
   try {
     record_refusal(api::internal_error(std::string("Unexpected failure: ") + exception.what()).error);
   } catch (const std::exception& second) {
-    exceptions_.log("a failed request cannot be recorded: {}", second.what());
+    exceptions_.log_error("a failed request cannot be recorded: {}", second.what());
   }
 }
 

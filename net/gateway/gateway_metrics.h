@@ -7,7 +7,7 @@
 #include <span>
 #include <string_view>
 
-#include "monitoring/repeated_error.h"
+#include "monitoring/log_limiter.h"
 #include "net/gateway/served_operations.h"
 #include "net/http/http_server.h"
 
@@ -52,7 +52,7 @@ class GatewayMetrics {
   monitoring::Metrics& metrics_;
   const monitoring::RequestCounts::OperationId unknown_operation_;
   std::array<prometheus::Counter*, kErrorCodesMax> error_counters_{};  // by ErrorCode
-  monitoring::RepeatedError exceptions_;
+  monitoring::LogLimiter exceptions_;
 };
 
 }  // namespace stator::net

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "model/assert.h"
-#include "monitoring/repeated_error.h"
+#include "monitoring/log_limiter.h"
 #include "net/http/body_memory.h"
 #include "net/http/source_header.h"
 #include "net/socket/input_age.h"
@@ -46,8 +46,8 @@ void or_close(HttpConnection& connection, Step step) {
   try {
     step();
   } catch (const std::bad_alloc&) {
-    static monitoring::RepeatedError error;
-    error.log("a client's connection is closed, because the process is out of memory");
+    static monitoring::LogLimiter limiter;
+    limiter.log_error("a client's connection is closed, because the process is out of memory");
     connection.close();
   }
 }

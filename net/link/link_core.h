@@ -21,9 +21,9 @@
 #include <vector>
 
 #include "model/backoff.h"
+#include "monitoring/log_limiter.h"
 #include "net/link/link.h"
 #include "net/link/link_connection.h"
-#include "net/link/link_log.h"
 #include "net/link/link_mailbox.h"
 #include "net/link/link_resolver.h"
 #include "net/link/recent_delays.h"
@@ -72,7 +72,7 @@ class LinkCore final : public LinkConnectionOwner {
     RecentDelays arrivals;  // as LinkStats::arrival_ms
     std::shared_ptr<LinkSession> session;  // while it is up
     uint64_t up_boot_epoch = 0;            // of the process that out leads to
-    LogLimiter failures;
+    monitoring::LogLimiter failures;
     // Dialled by it.
     Connections in;
     uint64_t in_boot_epoch = 0;
@@ -169,8 +169,8 @@ class LinkCore final : public LinkConnectionOwner {
   std::map<Connection, AddressCall> address_calls_;
   std::vector<QueuedTask> tasks_;
   uint64_t next_session_ = 1;
-  LogLimiter garbage_log_;
-  LogLimiter refusal_log_;
+  monitoring::LogLimiter garbage_log_;
+  monitoring::LogLimiter refusal_log_;
 };
 
 }  // namespace stator::net

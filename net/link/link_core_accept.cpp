@@ -128,21 +128,20 @@ void LinkCore::accepted_closed(const Connection& connection) {
 
 void LinkCore::log_closed(const LinkConnection& connection) {
   const bool accepted = connection.end() == LinkConnection::End::kAccepted;
-  const LinkTime now = steady_clock::now();
-  uint64_t held_back = 0;
   if (connection.ending() == Ending::kGarbage) {
     count(stats_.garbage_closes);
-    if (garbage_log_.allows(connection.why_closed(), now, held_back))
+    if (const auto held_back = garbage_log_.admit(connection.why_closed()))
       spdlog::warn("link: the connection {} {} is closed: {}{}", accepted ? "from" : "to", connection.where(),
-                   connection.why_closed(), held_back_text(held_back));
+                   connection.why_closed(), held_back_text(*held_back));
   }
   if (connection.ending() != Ending::kRefusedByUs && connection.ending() != Ending::kRefusedByPeer) return;
   count(stats_.handshakes_refused);
   // What we dial is logged with its peer.
-  if (!accepted || !refusal_log_.allows(connection.why_closed(), now, held_back)) return;
+  const auto held_back = accepted ? refusal_log_.admit(connection.why_closed()) : std::nullopt;
+  if (!held_back) return;
   const char* by = connection.ending() == Ending::kRefusedByUs ? "we refuse" : "is refused by";
   spdlog::warn("link: {} node {} at {}: {}{}", by, connection.identity().id.value, connection.where(),
-               connection.why_closed(), held_back_text(held_back));
+               connection.why_closed(), held_back_text(*held_back));
 }
 
 // --- Deadlines

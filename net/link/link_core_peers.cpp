@@ -148,8 +148,7 @@ void LinkCore::dialled_closed(const Connection& connection) {
   if (!is_fallback || !connection->was_connected() || refused) record_failure(peer, why);
   // A node that speaks no TLS, or nothing but TLS, ends the connection before it has said who it is.
   if (connection->was_connected() && !refused) peer.tls_failed = !peer.tls_failed;
-  uint64_t held_back = 0;
-  if (peer.failures.allows(why, steady_clock::now(), held_back)) {
+  if (peer.failures.admit(why)) {
     const char* what = connection->ending() == Ending::kRefusedByUs ? "is refused by us"
                        : refused                                    ? "refused"
                                                                     : "cannot be reached";

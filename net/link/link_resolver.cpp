@@ -8,7 +8,7 @@
 #include <system_error>
 #include <thread>
 
-#include "monitoring/repeated_error.h"
+#include "monitoring/log_limiter.h"
 #include "net/link/link_connection.h"
 #include "net/link/link_mailbox.h"
 
@@ -56,8 +56,8 @@ void LinkResolver::resolve(const std::string& host, const std::shared_ptr<LinkCo
       mailbox->run(told);
     }).detach();
   } catch (const std::system_error& exception) {
-    static monitoring::RepeatedError error;
-    error.log("link: {} cannot be looked up, because no thread can be started: {}", host, exception.what());
+    static monitoring::LogLimiter limiter;
+    limiter.log_error("link: {} cannot be looked up, because no thread can be started: {}", host, exception.what());
     return;  // no thread to be had now: it is dialled again
   }
   waiting_[host].push_back(connection);

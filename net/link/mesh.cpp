@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "monitoring/log_limiter.h"
 #include "net/link/link_hello.h"
-#include "net/link/link_log.h"
 #include "net/link/peer_routes.h"
 #include "os/published.h"
 #include "os/wall_clock.h"
@@ -150,9 +150,7 @@ class Mesh::Switch final : public LinkHandler, private PeerRoutes::Effects {
   }
 
   void log_dropped(model::NodeId sender, const std::string& why) override {
-    uint64_t suppressed = 0;
-    if (drop_log_.allows(why, Clock::now(), suppressed))
-      spdlog::warn("link: a relayed message of node {} is refused: {}", sender.value, why);
+    if (drop_log_.admit(why)) spdlog::warn("link: a relayed message of node {} is refused: {}", sender.value, why);
   }
 
   uint64_t wall_clock_micros() override { return os::system_clock_micros(); }
@@ -161,7 +159,7 @@ class Mesh::Switch final : public LinkHandler, private PeerRoutes::Effects {
   LinkHandler& owner_;
   const uint64_t features_;
   PeerRoutes routes_;
-  LogLimiter drop_log_;
+  monitoring::LogLimiter drop_log_;
   os::Published<std::map<model::NodeId, Detour>> detours_;
   std::atomic<bool> has_detours_{false};  // saves senders the lock of detours_ while all links work
 };

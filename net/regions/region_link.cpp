@@ -10,8 +10,8 @@
 #include <map>
 #include <thread>
 
+#include "monitoring/log_limiter.h"
 #include "net/link/link_connection.h"
-#include "net/link/link_log.h"
 #include "net/link/link_mailbox.h"
 #include "net/link/link_resolver.h"
 #include "net/regions/region_hello.h"
@@ -303,7 +303,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
     remove(id);
     const Ending ending = connection->ending();
     const bool rejected = is_accepted(*connection) && (ending == Ending::kGarbage || ending == Ending::kRefusedByUs);
-    if (uint64_t held_back = 0; rejected && refusal_log_.allows(connection->why_closed(), now(), held_back))
+    if (rejected && refusal_log_.admit(connection->why_closed()))
       spdlog::warn("closed a connection to the region port from={} reason=\"{}\"", connection->where(), connection->why_closed());
     router_.closed(id, connection->why_closed(), ending == Ending::kRefusedByUs || ending == Ending::kRefusedByPeer, now());
     set_timer();
@@ -329,7 +329,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   boost::asio::steady_timer tick_timer_{io_};
   LinkTime timer_set_for_ = LinkTime::max();
   LinkStats stats_;
-  LogLimiter refusal_log_;
+  monitoring::LogLimiter refusal_log_;
   std::map<RegionConnectionId, Connection> connections_;  // the oldest first
   std::map<const LinkConnection*, RegionConnectionId> ids_;
   RegionConnectionId last_id_ = 0;
