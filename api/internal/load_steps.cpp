@@ -154,11 +154,8 @@ Evaluation BeginLoad::evaluate(const TableView& tables, const Request& request, 
           .error;
   }
   model::Table table = recreated_table(asked.table, stamp);
-  // A key that was disabled or removed here still locks the items.
+  table.kms_key = names_managed_key(table.kms_key) ? std::string(kManagedKey) : key_after_move(tables, table, stamp);
   if (auto unlocked = check_encryption_key(tables, request.region, table); !unlocked) return std::move(unlocked).error();
-  auto key = choose_encryption_key(tables, request.region, key_after_move(tables, table.kms_key, stamp), stamp);
-  if (!key) return std::move(key).error();
-  table.kms_key = std::move(*key);
   table.name = asked.table_name;
   table.status = model::TableStatus::kCreating;
   enter_load_phase(table, restore, 0, LoadPhase::kLoading);
@@ -171,8 +168,7 @@ Evaluation BeginLoad::evaluate(const TableView& tables, const Request& request, 
 
 void BeginLoad::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
   const model::Table& table = std::get<TableAnswer>(answer).table;
-  const std::string& stored_key = static_cast<const BeginLoadRequest&>(request).table.kms_key;
-  const bool managed = stored_key.ends_with(kManagedKey) || stored_key.ends_with(kManagedKeyAlias);
+  const bool managed = names_managed_key(static_cast<const BeginLoadRequest&>(request).table.kms_key);
   out.begin_object().key("Load").integer(table.id.value).key("Finished").boolean(!table.restore);
   out.key("KeyReplaced").boolean(table.restore && table.kms_key == kManagedKey && !managed).end_object();
 }

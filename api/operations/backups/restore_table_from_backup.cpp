@@ -62,9 +62,7 @@ Result<RestoreSource> RestoreBackupRequest::find_source(const TableView& tables,
     return Failure(
         missing_record(tables, {model::DocumentKind::kBackup, backup.id}, decode_backup, backup_not_found(backup.arn).error));
   if (found->status != BackupRecord::Status::kAvailable) return backup_in_use("Backup is being created: " + backup.arn);
-  // A key that was removed here keeps the backup locked, even if a copy of this data folder made it.
-  if (model::Table& table = found->table; found->foreign && !locked_by(tables, table))
-    table.kms_key = key_after_move(tables, table.kms_key, now);
+  if (found->foreign) found->table.kms_key = key_after_move(tables, found->table, now);
   return RestoreSource{found->table, {found->id, found->table.name, found->table.uuid, found->moment(), 0}};
 }
 

@@ -45,10 +45,11 @@ std::string kms_key_arn(std::string_view region, std::string_view key) {
   return "arn:aws:kms:" + std::string(region) + ":000000000000:" + std::string(kind) + std::string(key);
 }
 
+bool names_managed_key(std::string_view named) { return name_in(named) == kManagedKeyAlias || name_in(named) == kManagedKey; }
+
 std::optional<EncryptionKey> find_encryption_key(const TableView& tables, std::string_view named, model::Stamp now) {
+  if (names_managed_key(named)) return EncryptionKey{std::string(kManagedKey), {.aliases = {std::string(kManagedKeyAlias)}}};
   const std::string_view name = name_in(named);
-  if (name == kManagedKeyAlias || name == kManagedKey)
-    return EncryptionKey{std::string(kManagedKey), {.aliases = {std::string(kManagedKeyAlias)}}};
   std::optional<EncryptionKey> found;
   const auto consider = [&](const std::string& id, const std::string& text) {
     EncryptionKey key{id, access::decode_encryption_key(text)};
@@ -82,8 +83,9 @@ bool is_key_id(std::string_view stored) {
   return !stored.empty() && !stored.starts_with("arn:") && !stored.starts_with("alias/") && stored != kManagedKey;
 }
 
-std::string key_after_move(const TableView& tables, const std::string& stored, model::Stamp now) {
-  if (stored.empty() || (!is_key_id(stored) && !any_key(tables))) return stored;
+std::string key_after_move(const TableView& tables, const model::Table& table, model::Stamp now) {
+  const std::string& stored = table.kms_key;
+  if (stored.empty() || locked_by(tables, table) || (!is_key_id(stored) && !any_key(tables))) return stored;
   const auto key = find_encryption_key(tables, stored, now);
   return key ? key->id : std::string(kManagedKey);
 }

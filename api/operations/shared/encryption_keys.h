@@ -20,6 +20,9 @@ inline constexpr std::string_view kManagedKey = "00000000-0000-0000-0000-0000000
 // How answers name a table's key.
 std::string kms_key_arn(std::string_view region, std::string_view key);
 
+// Whether this is the id or the alias of the managed key, or the ARN of either.
+bool names_managed_key(std::string_view named);
+
 struct EncryptionKey {
   std::string id;
   access::EncryptionKeyRecord record;
@@ -37,8 +40,9 @@ Result<std::string> choose_encryption_key(const TableView& tables, std::string_v
 // Whether a table's stored key is the id of one key, as it is for every key of `stator kms`. An alias or an ARN is only a name
 // that was accepted before the first key was made, and has never locked anything.
 bool is_key_id(std::string_view stored);
-// The key for a table that comes from another cluster: the managed key, if its own does not exist here.
-std::string key_after_move(const TableView& tables, const std::string& stored, model::Stamp now);
+// The key for a table that comes from another cluster: the managed key, if its own does not exist here. A key that was
+// disabled or removed here stays, and keeps the table locked, even if the table comes from a copy of this data folder.
+std::string key_after_move(const TableView& tables, const model::Table& table, model::Stamp now);
 
 // The record of the table's key where that cannot be used.
 std::optional<access::EncryptionKeyRecord> locked_by(const TableView& tables, const model::Table& table);
