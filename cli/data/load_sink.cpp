@@ -24,6 +24,7 @@ using LoadResult = model::Result<void, std::string>;
 constexpr size_t kLoadConnections = 4;
 constexpr size_t kLoadSecretBytes = 16;
 constexpr std::chrono::milliseconds kLoadPollMin{10}, kLoadPollMax{100};
+constexpr std::chrono::seconds kLoadWaitReportInterval{1};
 
 bool says(const std::string& answer, std::string_view member) {
   api::json::Parser parser;
@@ -70,14 +71,18 @@ class LoadSink final : public ItemSink {
   LoadResult finish() override {
     if (auto sent = send_next(); !sent) return sent;
     if (auto stored = finish_down_to(0); !stored) return stored;
+    auto next_report = std::chrono::steady_clock::now();
     // There is no deadline, because building an index takes as long as its table is large.
     for (os::Retry poll({kLoadPollMin, kLoadPollMax}); !whole_;) {
       const auto answer = call_when_known(*clients_.front(), "EndLoad", api::end_load_body(target_.name, load_, secret_, false));
       if (!answer) return model::Failure(answer.error());
       whole_ = says(*answer, "Finished");
       if (whole_) break;
-      if (const auto table = client::describe_table(*clients_.front(), target_.name))
-        clients_.front()->report_wait(table->wait_reason);
+      if (const auto now = std::chrono::steady_clock::now(); now >= next_report) {
+        next_report = now + kLoadWaitReportInterval;
+        if (const auto table = client::describe_table(*clients_.front(), target_.name))
+          clients_.front()->report_wait(table->wait_reason);
+      }
       poll.wait();
     }
     return {};

@@ -102,16 +102,6 @@ model::Table keys_and_indexes(const model::Table& source) {
   return table;
 }
 
-// A line each, since names come from the archive.
-void print_restore_error(std::string_view text) {
-  std::string lines = "stator: restore: ";
-  for (size_t end = 0; end != std::string_view::npos; text.remove_prefix(end + 1)) {
-    end = text.find('\n');
-    lines += printable(text.substr(0, end)) + "\n";
-  }
-  std::fputs(lines.c_str(), stderr);
-}
-
 class Restore {
  public:
   Restore(const RestoreCommand& command, const Environment& environment, const archive::ArchiveStore& store, bool encrypted)

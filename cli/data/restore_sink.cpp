@@ -171,8 +171,17 @@ class TableSink final : public ItemSink {
 
 }  // namespace
 
+void print_restore_error(std::string_view text) {
+  std::string lines = "stator: restore: ";
+  for (size_t end = 0; end != std::string_view::npos; text.remove_prefix(end + 1)) {
+    end = text.find('\n');
+    lines += printable(text.substr(0, end)) + "\n";
+  }
+  std::fputs(lines.c_str(), stderr);
+}
+
 void tell_about_table(const std::string& table, const std::string& text) {
-  std::fprintf(stderr, "stator: restore: table '%s': %s\n", printable(table).c_str(), printable(text).c_str());
+  print_restore_error(printable("table '" + table + "': " + text));
 }
 
 void tell_key_is_replaced(const std::string& table, const std::string& key) {

@@ -20,7 +20,8 @@ class ItemSink {
   virtual model::Result<void, std::string> finish() = 0;
 };
 
-// These write to standard error.
+// These write to standard error, and escape control characters, since names come from the archive. Only the first keeps newlines.
+void print_restore_error(std::string_view text);
 void tell_about_table(const std::string& table, const std::string& text);
 void tell_key_is_replaced(const std::string& table, const std::string& key);
 void tell_what_stays_behind(const std::string& table, const model::Table& stored, bool key_replaced);
