@@ -13,13 +13,14 @@ std::vector<WorkWaits::Entry> WorkWaits::entries() const {
   return entries;
 }
 
-void WorkWait::begin(std::string_view work, std::string_view cause) {
+void WorkWait::begin(std::string_view work, std::string_view cause, std::string_view indexed_table) {
   if (waits_ == nullptr) return;
   const os::MutexLock lock(waits_->mutex_);
   if (id_ == 0) id_ = ++waits_->last_id_;
   WorkWaits::Entry& entry = waits_->entries_[id_];
   entry.work = work;
   entry.cause = cause;
+  entry.indexed_table = indexed_table;
 }
 
 void WorkWait::end() {

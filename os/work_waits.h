@@ -19,8 +19,9 @@ inline constexpr std::string_view kWaitsForRoom = "room on the disk";
 class WorkWaits {
  public:
   struct Entry {
-    std::string work;   // "the build of index by-artist of table Music in partition 7"
-    std::string cause;  // continues "waits for ": "room on the disk"
+    std::string work;                // "the build of index by-artist of table Music in partition 7"
+    std::string cause;               // continues "waits for ": "room on the disk"
+    std::string indexed_table = {};  // the table's name, if the work is the build of an index
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
   };
 
@@ -44,7 +45,7 @@ class WorkWait {
   WorkWait& operator=(const WorkWait&) = delete;
 
   // A wait that has already begun takes the new texts, and keeps the time of its beginning.
-  void begin(std::string_view work, std::string_view cause);
+  void begin(std::string_view work, std::string_view cause, std::string_view indexed_table = {});
   // This costs nothing if the work does not wait.
   void end();
   // An empty cause ends the wait.

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "actors/backup/archive_jobs.h"
-#include "actors/upkeep/index_builder.h"
 #include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/load_state.h"
 #include "cluster/metadata/state_view.h"
 #include "monitoring/problems.h"
+#include "os/work_waits.h"
 
 namespace stator::actors {
 namespace {
@@ -20,7 +20,7 @@ constexpr std::chrono::seconds kBuildWaitShownAfter{3};
 std::string find_build_wait(const os::WorkWaits& waits, const std::string& table) {
   const auto now = std::chrono::steady_clock::now();
   for (const os::WorkWaits::Entry& wait : waits.entries()) {
-    if (is_index_build_of(wait, table) && now - wait.since >= kBuildWaitShownAfter) return wait.cause;
+    if (wait.indexed_table == table && now - wait.since >= kBuildWaitShownAfter) return wait.cause;
   }
   return {};
 }

@@ -35,7 +35,6 @@ namespace {
 // same way, so a build can outrun any inserts that the feed can follow.
 constexpr size_t kBuildPieceBytesMax = 2 * kUpkeepBytes;
 constexpr size_t kBuildRowOverheadBytes = 64;
-constexpr const char* kIndexBuildWork = "the build of index ";
 
 // Reads on behind `piece.from`, within the partition's range. Appends what the index is to be told to `entries`, and what is to
 // be written here to the piece. False where that failed.
@@ -105,11 +104,6 @@ void send_build_piece(const LedPartition& partition, BuildPiece piece, ReturnToT
 }
 
 }  // namespace
-
-// Names of tables and indexes contain no spaces, so nothing else can match.
-bool is_index_build_of(const os::WorkWaits::Entry& wait, const std::string& table) {
-  return wait.work.starts_with(kIndexBuildWork) && wait.work.find(" of table " + table + " ") != std::string::npos;
-}
 
 void IndexBuilder::begin() {
   build_written_ = partition_.applied;
@@ -189,7 +183,7 @@ void IndexBuilder::update_wait() {
   if (!partition_.serving) return wait_.end();
   for (const model::GlobalIndex& index : partition_.table->global_indexes) {
     if (auto cause = cause_of_wait(index))
-      return wait_.begin(kIndexBuildWork + index.name + " " + place_name(), std::move(*cause));
+      return wait_.begin("the build of index " + index.name + " " + place_name(), *cause, partition_.table->name);
   }
   wait_.end();
 }

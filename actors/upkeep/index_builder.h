@@ -25,9 +25,6 @@ struct BuildTarget {
 
 struct BuildPiece;
 
-// Whether the work that waits is the build of an index of this table.
-bool is_index_build_of(const os::WorkWaits::Entry& wait, const std::string& table);
-
 class IndexBuilder : public UpkeepTask {
  public:
   // `feeder` outlives this.

@@ -95,6 +95,7 @@ model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, co
     headers.emplace_back(kDatabaseRegionHeader, api::percent_encoded(port.database.region));
   }
   auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);
+  if (!reply && !port.adds_advice) return model::Failure(reply.error());
   if (!reply)
     return model::Failure(reply.error() + connection_advice(client.last_fault(), reply.error(), "--data-dir or --admin"));
   if (reply->header("x-amzn-requestid")) {

@@ -25,6 +25,7 @@ struct AdminPort {
   bool named = false;
   std::shared_ptr<const net::ConnectionCheck> check = nullptr;  // if a folder gave the address
   DatabaseChoice database = {};                                 // matters only to a server with --database-per-key
+  bool adds_advice = true;                                      // to the error of a connection
 };
 
 struct AdminPorts {

@@ -83,8 +83,7 @@ Problem unreachable_node(const ClusterView& view, const NodeView& node, const st
 Problem unusable_admin_port(const NodeView& node, const std::string& url) {
   const std::string name = node_subject(node.node.id);
   Problem problem = make_problem(ProblemKind::kNodeDown, name, name + " does not answer at " + url);
-  // What follows a semicolon is advice for someone who has named this address.
-  explain_connection_error("it", node.error.substr(0, node.error.find("; ")), problem);
+  explain_connection_error("it", node.error, problem);
   if (monitoring::classify_connection_error(node.error) != monitoring::ConnectionFault::kExpiredCertificate)
     problem.advice = "Its peers reached the node a moment ago. If this lasts, check its admin port, --tls-cert and admin token.";
   return problem;

@@ -61,7 +61,8 @@ NodeView view_of_member(const MemberView& member, const AdminPort& port, const s
 std::vector<NodeView> view_of_members(const NodeAnswer& source, uint64_t seed, const AdminPorts& admin) {
   std::vector<std::future<NodeView>> asked;
   for (const MemberView& member : source.members) {
-    const AdminPort port = member.id == seed ? admin.ports.front() : advertised_port(admin, member.admin);
+    AdminPort port = member.id == seed ? admin.ports.front() : advertised_port(admin, member.admin);
+    port.adds_advice = false;  // The node's problem has its own.
     asked.push_back(std::async(std::launch::async, view_of_member, member, port, admin.token, source.cluster_id));
   }
   std::vector<NodeView> nodes;
