@@ -55,7 +55,7 @@ bool ClusterClock::adjust() {
   if (right != wall && runs.size() == 1 && runs.front().to.micros < runs.front().from.micros + kFirstContactMicros)
     clock_runs_ = {};
   clock_runs_.observe(right, steady);
-  return clocks.astray(wall, steady);
+  return clocks.is_too_far(wall, steady);
 }
 
 }  // namespace stator::actors

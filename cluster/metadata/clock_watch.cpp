@@ -25,7 +25,7 @@ ClockWatch::Span ClockWatch::middle() const {
   return {distances_[(distances_.size() - 1) / 2], distances_[distances_.size() / 2]};
 }
 
-bool ClockWatch::astray(int64_t own_wall, int64_t steady) const {
+bool ClockWatch::is_too_far(int64_t own_wall, int64_t steady) const {
   if (distances_.empty()) return false;
   const Span right = middle();
   const int64_t own = own_wall - steady;
@@ -33,7 +33,7 @@ bool ClockWatch::astray(int64_t own_wall, int64_t steady) const {
 }
 
 int64_t ClockWatch::right_time(int64_t own_wall, int64_t steady) const {
-  return astray(own_wall, steady) ? median_time(own_wall, steady) : own_wall;
+  return is_too_far(own_wall, steady) ? median_time(own_wall, steady) : own_wall;
 }
 
 int64_t ClockWatch::median_time(int64_t own_wall, int64_t steady) const {

@@ -39,11 +39,11 @@ class ClockWatch {
 
   // Whether the own clock is too far away now. Without peers there is nothing to compare; of an even number the two in the
   // middle span what is right.
-  bool astray(int64_t own_wall, int64_t steady) const;
-  // What time it is: what the own clock shows, or, where that is astray, the nearest that the median allows. One peer alone
+  bool is_too_far(int64_t own_wall, int64_t steady) const;
+  // What time it is: what the own clock shows, or, where that is too far away, the nearest that the median allows. One peer alone
   // is no better than the own clock.
   int64_t right_time(int64_t own_wall, int64_t steady) const;
-  // That nearest time, even if the own clock is not astray. The nodes therefore agree on it more closely.
+  // That nearest time, even if the own clock is near enough. The nodes therefore agree on it more closely.
   int64_t median_time(int64_t own_wall, int64_t steady) const;
 
  private:

@@ -53,9 +53,7 @@ class InitLogger final : public InitObserver {
     spdlog::info("init: created table={} items={}", table, items);
   }
   void changed(const std::string& table, const std::string& change) override { spdlog::info("init: {} table={}", change, table); }
-  void warn(const std::string& table, const std::string& text) override {
-    spdlog::warn("init: {} table={}", printable(text), table);
-  }
+  void warn(const std::string& table, const std::string& text) override { spdlog::warn("init: {} table={}", text, table); }
   void failed(const std::string& table, const std::string& text) override { warn(table, text); }
 
  private:
@@ -103,7 +101,7 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
       faults_(delays_statuses_ ? kTransientStatusDelay : std::chrono::milliseconds()),
       warnings_(dev_ ? std::make_shared<InitWarnings>() : nullptr) {
   if (warnings_) spdlog::default_logger()->sinks().push_back(warnings_);  // no other thread logs yet
-  for (const std::string& warning : plan_.warnings) spdlog::warn("init: {}", printable(warning));
+  for (const std::string& warning : plan_.warnings) spdlog::warn("init: {}", warning);
 }
 
 model::Result<std::unique_ptr<TestServices>, std::string> TestServices::open(const ServeConfig& config) {
@@ -245,12 +243,12 @@ model::Result<std::set<std::string>, std::string> TestServices::refresh_plan(con
     auto plan = read_init_plan(init_, environment_variable);
     if (plan) {
       for (const std::string& warning : plan->warnings) {
-        if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", printable(warning));
+        if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", warning);
       }
       plan_ = std::move(*plan);
     } else if (!plan_.tables.empty() && init_.path.find('\n') == std::string::npos && ::access(init_.path.c_str(), F_OK) != 0) {
       // Test suites start the server with a temporary file.
-      spdlog::warn("init: {}; resetting to the definitions that were last read", printable(plan.error()));
+      spdlog::warn("init: {}; resetting to the definitions that were last read", plan.error());
     } else {
       return model::Failure("the files of --init could not be read: " + plan.error());
     }
@@ -318,7 +316,7 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
     }
     // This fails under a leader of an earlier release, or with a lost partition. Tests can run all the same.
     if (const auto purged = purge_deleted_tables(target, names_of_tables(is_kept_after_deletion)); !purged)
-      spdlog::warn("reset: streams of deleted tables stay until the next reset: {}", printable(purged.error()));
+      spdlog::warn("reset: streams of deleted tables stay until the next reset: {}", purged.error());
     return deleted;
   };
   // Their functions would go on writing to the restored tables. The table of the groups stays, for undo_changes() to see.
@@ -376,7 +374,7 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
     return init_is_optional_ || (!plan_error_.empty() && ((had_data_ && in_cluster_) || has_any_table(target)));
   };
   if (!result && !stop.stop_requested() && is_restart()) {
-    spdlog::warn("init: {}; serving the tables that exist", printable(result.error()));
+    spdlog::warn("init: {}; serving the tables that exist", result.error());
     changes_.give_up({});
     result = {};
   }

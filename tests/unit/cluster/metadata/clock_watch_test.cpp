@@ -16,7 +16,7 @@ constexpr int64_t kSteady = 5'000 * kSecond;
 
 struct Clocks {
   void heard(model::NodeId peer, int64_t wall, int64_t steady) { peers[peer].heard(wall, steady); }
-  bool astray(int64_t wall, int64_t steady) const { return watch().astray(wall, steady); }
+  bool is_too_far(int64_t wall, int64_t steady) const { return watch().is_too_far(wall, steady); }
   int64_t right_time(int64_t wall, int64_t steady) const { return watch().right_time(wall, steady); }
   ClockWatch watch() const {
     std::vector<int64_t> distances;
@@ -27,26 +27,26 @@ struct Clocks {
   std::map<model::NodeId, PeerClock> peers;
 };
 
-TEST(ClockWatch, WithoutPeersThereIsNothingToCompare) { EXPECT_FALSE(Clocks().astray(kWall, kSteady)); }
+TEST(ClockWatch, WithoutPeersThereIsNothingToCompare) { EXPECT_FALSE(Clocks().is_too_far(kWall, kSteady)); }
 
 TEST(ClockWatch, ASecondFromTheOnlyPeerIsTheLimit) {
   Clocks watch;
   watch.heard(model::NodeId(2), kWall + kSecond, kSteady);
-  EXPECT_FALSE(watch.astray(kWall, kSteady));
-  EXPECT_TRUE(watch.astray(kWall - 1, kSteady));
-  EXPECT_FALSE(watch.astray(kWall + 2 * kSecond, kSteady));
-  EXPECT_TRUE(watch.astray(kWall + 2 * kSecond + 1, kSteady));
+  EXPECT_FALSE(watch.is_too_far(kWall, kSteady));
+  EXPECT_TRUE(watch.is_too_far(kWall - 1, kSteady));
+  EXPECT_FALSE(watch.is_too_far(kWall + 2 * kSecond, kSteady));
+  EXPECT_TRUE(watch.is_too_far(kWall + 2 * kSecond + 1, kSteady));
 }
 
 TEST(ClockWatch, OneWrongPeerOfTwoDoesNotAccuseTheOthers) {
   Clocks watch;
   watch.heard(model::NodeId(2), kWall, kSteady);
   watch.heard(model::NodeId(3), kWall + 60 * kSecond, kSteady);
-  EXPECT_FALSE(watch.astray(kWall, kSteady));
+  EXPECT_FALSE(watch.is_too_far(kWall, kSteady));
   Clocks wrong;  // as node 3 sees it
   wrong.heard(model::NodeId(1), kWall, kSteady);
   wrong.heard(model::NodeId(2), kWall, kSteady);
-  EXPECT_TRUE(wrong.astray(kWall + 60 * kSecond, kSteady));
+  EXPECT_TRUE(wrong.is_too_far(kWall + 60 * kSecond, kSteady));
 }
 
 TEST(ClockWatch, TheMedianOfThreeDecides) {
@@ -54,29 +54,29 @@ TEST(ClockWatch, TheMedianOfThreeDecides) {
   watch.heard(model::NodeId(2), kWall - 60 * kSecond, kSteady);
   watch.heard(model::NodeId(3), kWall, kSteady);
   watch.heard(model::NodeId(4), kWall + 60 * kSecond, kSteady);
-  EXPECT_FALSE(watch.astray(kWall, kSteady));
-  EXPECT_TRUE(watch.astray(kWall + 2 * kSecond, kSteady));
+  EXPECT_FALSE(watch.is_too_far(kWall, kSteady));
+  EXPECT_TRUE(watch.is_too_far(kWall + 2 * kSecond, kSteady));
 }
 
 TEST(ClockWatch, AJumpOfTheOwnClockIsSeenLater) {
   Clocks watch;
   watch.heard(model::NodeId(2), kWall, kSteady);
-  EXPECT_FALSE(watch.astray(kWall + 3600 * kSecond, kSteady + 3600 * kSecond));
-  EXPECT_TRUE(watch.astray(kWall + 3605 * kSecond, kSteady + 3600 * kSecond));
+  EXPECT_FALSE(watch.is_too_far(kWall + 3600 * kSecond, kSteady + 3600 * kSecond));
+  EXPECT_TRUE(watch.is_too_far(kWall + 3605 * kSecond, kSteady + 3600 * kSecond));
 }
 
 TEST(ClockWatch, ClocksThatAreSetTogetherAgreeAgain) {
   Clocks watch;
   for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall, kSteady);
   for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall + 61 * kSecond, kSteady + kSecond);
-  EXPECT_FALSE(watch.astray(kWall + 61 * kSecond, kSteady + kSecond)) << "forward: at once";
+  EXPECT_FALSE(watch.is_too_far(kWall + 61 * kSecond, kSteady + kSecond)) << "forward: at once";
   // Back: once what was heard before is too old.
   int64_t steady = kSteady + kSecond;
   for (; steady <= kSteady + kSecond + 2 * kClockHeardMicros; steady += kSecond / 10) {
     for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall + (steady - kSteady), steady);
   }
-  EXPECT_FALSE(watch.astray(kWall + (steady - kSteady), steady));
-  EXPECT_TRUE(watch.astray(kWall + 60 * kSecond + (steady - kSteady), steady));
+  EXPECT_FALSE(watch.is_too_far(kWall + (steady - kSteady), steady));
+  EXPECT_TRUE(watch.is_too_far(kWall + 60 * kSecond + (steady - kSteady), steady));
 }
 
 // What was held up on its way (this process stood still, say) tells an old time.
@@ -85,14 +85,14 @@ TEST(ClockWatch, WhatComesLateDoesNotMakeAClockSlow) {
   watch.heard(model::NodeId(2), kWall, kSteady);
   watch.heard(model::NodeId(2), kWall + kSecond, kSteady + 9 * kSecond);  // 8 s on its way
   watch.heard(model::NodeId(2), kWall + 9 * kSecond, kSteady + 9 * kSecond);
-  EXPECT_FALSE(watch.astray(kWall + 9 * kSecond, kSteady + 9 * kSecond));
+  EXPECT_FALSE(watch.is_too_far(kWall + 9 * kSecond, kSteady + 9 * kSecond));
 }
 
 TEST(ClockWatch, AProcessThatWasPausedDoesNotBlameItsClock) {
   Clocks watch;
   for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall, kSteady);
   for (const uint64_t peer : {2, 3}) watch.heard(model::NodeId(peer), kWall + kSecond, kSteady + 60 * kSecond);
-  EXPECT_FALSE(watch.astray(kWall + 60 * kSecond, kSteady + 60 * kSecond));
+  EXPECT_FALSE(watch.is_too_far(kWall + 60 * kSecond, kSteady + 60 * kSecond));
   EXPECT_EQ(watch.right_time(kWall + 60 * kSecond, kSteady + 60 * kSecond), kWall + 60 * kSecond);
 }
 
