@@ -101,7 +101,8 @@ void CompactionScheduler::run_in_turn(const std::function<void()>& flush) {
 
 // Returns false once the room on the disk has to be checked again.
 bool CompactionScheduler::await_turn(size_t database, os::MutexLock& lock) {
-  const Clock::time_point next_check = Clock::now() + limits_.room_check_interval;
+  constexpr std::chrono::seconds kRoomCheckInterval{1};
+  const Clock::time_point next_check = Clock::now() + kRoomCheckInterval;
   for (auto now = Clock::now(); now < next_check; now = Clock::now()) {
     if (is_urgent(database) || is_next(database, now)) return true;
     changed_.wait_until(lock, now < next_optional_ ? std::min(next_optional_, next_check) : next_check);

@@ -44,7 +44,6 @@ struct CompactionLimits {
   size_t concurrent = 1;
   uint64_t optional_bytes_per_second = 4 * 1024 * 1024;  // that they write, in all databases together
   std::chrono::seconds optional_postponement{10};
-  std::chrono::milliseconds room_check_interval{1'000};
 };
 
 // Thread-safe. Databases are numbered from 0, and each has one background thread.

@@ -14,6 +14,7 @@ namespace {
 
 // Rows that were applied stay in memory for so long at most. Spaces are also dropped by threads that do not wake this one.
 constexpr std::chrono::milliseconds kWriteBackPause{1'000};
+constexpr std::chrono::milliseconds kDeletionRoomPause{1'000};  // between attempts while the disk has no room for deletions
 constexpr size_t kPassedBatchesMax = 64;  // bounds the search of the queue
 
 Error stopped_applier() { return Error{ErrorCode::kClosed, "The applier has stopped", {}}; }
@@ -407,7 +408,7 @@ void Applier::run_deletions() {
   std::unique_lock lock(mutex_);
   while (true) {
     rows_dropped_.wait(lock, [this] { return stopping_ || (!failed_ && items_.has_dropped_rows()); });
-    const auto pause = items_.deletion_lacks_room() ? limits_.room_pause : limits_.delete_pause;
+    const auto pause = items_.deletion_lacks_room() ? kDeletionRoomPause : limits_.delete_pause;
     if (rows_dropped_.wait_for(lock, pause, [this] { return stopping_; })) return;
     lock.unlock();
     delete_some();

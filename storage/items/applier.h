@@ -49,7 +49,6 @@ struct ApplierLimits {
   size_t now_bytes_max = 64 * 1024;  // of a batch for try_apply_now(), or of those that pass others
   size_t delete_rows = 500;  // of dropped spaces at a time
   std::chrono::milliseconds delete_pause{10};  // at least, between two of those
-  std::chrono::milliseconds room_pause{1'000};  // the same while the disk has no room for them
   os::BackgroundBudget* budget = nullptr;      // outlives the applier
   os::WorkWaits* waits = nullptr;              // likewise
 };

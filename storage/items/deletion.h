@@ -26,6 +26,8 @@ struct DeletionPosition {
   uint32_t scope = 0;  // The position means nothing for rows with another deletion_scope().
   uint8_t stripe = 0;  // only if the whole space is dropped
   std::string key;     // the next one; empty at the beginning and at the end
+
+  bool resumes(uint32_t current_scope) const { return scope == current_scope && !key.empty(); }
 };
 
 // The deletion in one space, since the start of the process.

@@ -197,6 +197,8 @@ class ItemStore {
   Result<void> write_deletions(const DroppedSpace& dropped, DeletionStep& step);
   Result<std::vector<PartitionState>> holders_of(SpaceId space) const;
   Result<std::vector<model::KeyRange>> unused_ranges(const DroppedSpace& dropped) const;
+  // The same for a caller without write_mutex_. It also writes back the applied rows, which would return behind the deletion.
+  Result<std::vector<model::KeyRange>> prepare_deletion(const DroppedSpace& dropped);
   // item_store_discard.cpp
   void plan_deletion(const DroppedSpace& dropped);
   void begin_discard(std::span<const DroppedSpace> queue);

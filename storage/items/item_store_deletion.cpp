@@ -135,23 +135,27 @@ std::vector<std::pair<SpaceId, SpaceId>> ItemStore::empty_spaces() const {
   return empty;
 }
 
+Result<std::vector<model::KeyRange>> ItemStore::prepare_deletion(const DroppedSpace& dropped) {
+  std::unique_lock writing(write_mutex_);
+  auto unused = unused_ranges(dropped);
+  writing.unlock();
+  if (!unused) return unused;
+  if (auto written = write_back(); !written) return Failure(std::move(written.error()));
+  return unused;
+}
+
 Result<bool> ItemStore::delete_some(const DroppedSpace& dropped, size_t rows_max) {
   Deletion& deletion = deletions_[dropped.space];
   DeletionStep step{.batch = StripedBatch(engine_->stripes()), .has_discarded = deletion.has_discarded};
-  {
-    const std::lock_guard writing(write_mutex_);
-    auto unused = unused_ranges(dropped);
-    if (!unused) return Failure(std::move(unused.error()));
-    step.unused = std::move(*unused);
-  }
-  // Rows that were applied before the space was dropped, and would come back behind the deletion.
-  if (auto written = write_back(); !written) return Failure(std::move(written.error()));
+  auto prepared = prepare_deletion(dropped);
+  if (!prepared) return Failure(std::move(prepared.error()));
+  step.unused = std::move(*prepared);
   step.position.scope = deletion_scope(dropped, step.unused);
   if (deletion.planned_scope != step.position.scope) {  // More rows are unused now, and their discard comes first.
     deletion.planned_scope.reset();
     return true;
   }
-  const bool resumes = deletion.position.scope == step.position.scope && !deletion.position.key.empty();
+  const bool resumes = deletion.position.resumes(step.position.scope);
   if (resumes) step.position = deletion.position;
   auto found = dropped.whole ? find_in_space(dropped, rows_max, step) : find_strays(dropped.space, rows_max, step);
   if (!found) return Failure(std::move(found.error()));

@@ -42,15 +42,12 @@ bool may_have_items(const TablePart& part, const model::KeyRange& items) {
 void ItemStore::plan_deletion(const DroppedSpace& dropped) {
   Deletion& deletion = deletions_[dropped.space];
   deletion.to_discard.clear();
-  std::unique_lock writing(write_mutex_);
-  const auto unused = unused_ranges(dropped);
-  writing.unlock();
-  if (!unused || !write_back()) return;
+  const auto unused = prepare_deletion(dropped);
+  if (!unused) return;
   const uint32_t scope = deletion_scope(dropped, *unused);
   if (std::exchange(deletion.planned_scope, scope) != scope) deletion.next_snapshot = engine_->open_snapshots().next_number();
   // A discard uncovers the rows that its markers had deleted. Before the position, nothing would delete them again.
-  const bool resumes = deletion.position.scope == scope && !deletion.position.key.empty();
-  if (!resumes) deletion.to_discard = ranges_to_discard(dropped, *unused);
+  if (!deletion.position.resumes(scope)) deletion.to_discard = ranges_to_discard(dropped, *unused);
 }
 
 void ItemStore::begin_discard(std::span<const DroppedSpace> queue) {
