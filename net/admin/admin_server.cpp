@@ -44,6 +44,7 @@ HttpLimits admin_limits(bool takes_commands) {
   limits.connections_max = 256;  // a browser that shows the console keeps up to six
   limits.evicts = true;          // strangers cannot keep probes and operators out
   limits.sweep_interval = std::chrono::milliseconds(1000);
+  limits.measures_loop_delay = false;
   return limits;
 }
 

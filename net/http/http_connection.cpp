@@ -254,7 +254,7 @@ std::shared_ptr<os::RequestTrace> HttpConnection::begin_trace() {
   measure_delay(waiting_since_);
   const auto delay = std::exchange(delay_, {});
   auto trace = std::make_shared<os::RequestTrace>(waiting_since_ - delay);
-  trace->add_wait(worker_.loop_delay().sample(waiting_since_));
+  if (worker_.shared().limits.measures_loop_delay) trace->add_wait(worker_.loop_delay().sample(waiting_since_));
   // The end of the input would be read only after the request has started.
   if (delay.count() != 0 && input_age(socket_.tcp().native_handle()).peer_closed) trace->set_client_closed();
   return trace;

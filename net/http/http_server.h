@@ -47,6 +47,7 @@ struct HttpLimits {
   std::chrono::milliseconds sweep_interval{250};  // how often deadlines are looked at
   // From a random age between half of this and all of it, a connection ends with its next response. 0: never.
   std::chrono::milliseconds age_max{0};
+  bool measures_loop_delay = true;  // It costs a timer, and serves only a handler that reads the waits of its requests.
 };
 
 struct HttpServerOptions {
