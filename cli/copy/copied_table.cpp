@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <set>
 
 #include "api/json_fields.h"
+#include "api/operations/shared/throughput.h"
 #include "cli/copy/copy_hazards.h"
 #include "cli/copy/table_tags.h"
 #include "client/new_table.h"
@@ -54,11 +56,28 @@ CopyResult<> check_followed_stream(const TableState& source) {
 }
 
 // Settings that cost money, or name things that exist only at the source.
+// Every description has a warm throughput, so only one that exceeds what `owner` gets in any case counts as a setting.
+// `owner` is a table or a global index.
+bool has_raised_warm_throughput(const TemplateNode& owner) {
+  const model::WarmThroughput initial = api::effective_warm(model::BillingMode::kPayPerRequest, {}, {});
+  const auto units = [&](const char* group, const char* field) {
+    return std::strtoull(owner[group][field].text.c_str(), nullptr, 10);
+  };
+  const auto exceeds = [&](const char* field, const char* provisioned, uint64_t least) {
+    return units("WarmThroughput", field) > std::max<uint64_t>(least, units("ProvisionedThroughput", provisioned));
+  };
+  return exceeds("ReadUnitsPerSecond", "ReadCapacityUnits", initial.read_units) ||
+         exceeds("WriteUnitsPerSecond", "WriteCapacityUnits", initial.write_units);
+}
+
 std::vector<std::string> settings_left_behind(const TableState& source) {
   const TemplateNode& table = source.table;
   std::vector<std::string> left;
   if (!source.is_on_demand()) left.push_back("provisioned capacity (" + source.capacity() + ")");
   if (!table["OnDemandThroughput"].is_null()) left.emplace_back("maximum throughput");
+  if (has_raised_warm_throughput(table) ||
+      std::ranges::any_of(table["GlobalSecondaryIndexes"].elements, has_raised_warm_throughput))
+    left.emplace_back("warm throughput");
   if (!source.stream().empty()) left.emplace_back("the stream");
   if (!table["Replicas"].elements.empty()) left.emplace_back("replicas");
   if (!table["SSEDescription"]["KMSMasterKeyArn"].is_null()) left.emplace_back("the encryption key");

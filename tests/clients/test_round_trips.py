@@ -143,8 +143,20 @@ def test_a_copy_carries_the_declared_settings_and_names_the_others(own_server, t
     output = TableCopy(tmp_path, "settings", source.endpoint, target.endpoint).run()
     check_carried("kTableCopy", original, settings_at(target))
     words = {"billing": "created on demand", "encrypted": "encryption key"}
-    # Every description has a warm throughput, whether or not anybody has set one.
-    assert {name for name in settings_lost_by("kTableCopy") if words.get(name, name) not in output} == {"warm throughput"}
+    assert {name for name in settings_lost_by("kTableCopy") if words.get(name, name) not in output} == set()
+
+
+def test_a_copy_names_warm_throughput_only_if_it_was_raised(own_server, tmp_path):
+    source, target = own_server(), own_server()
+    warm = {"WarmThroughput": {"ReadUnitsPerSecond": 12_000, "WriteUnitsPerSecond": 4_001}}
+    for name, setting in [("plain", {}), ("warm-index", warm)]:
+        request = table_with_every_setting("PAY_PER_REQUEST") | {"TableName": name}
+        del request["WarmThroughput"]
+        source.client().create_table(**request | {"GlobalSecondaryIndexes": [tables.GROUP_INDEX | setting]})
+        settings_at(source, name)  # waits until it is active
+        (tmp_path / name).mkdir()
+        output = TableCopy(tmp_path / name, name, source.endpoint, target.endpoint).run()
+        assert ("warm throughput" in output) == bool(setting), output
 
 
 @pytest.mark.parametrize("billing", BILLING_MODES)
