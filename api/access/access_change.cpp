@@ -10,7 +10,6 @@
 #include "api/access/policy/policy.h"
 #include "api/access/removed_principal.h"
 #include "api/operations/shared/records.h"
-#include "api/operations/shared/static_answer.h"
 
 namespace stator::api {
 namespace {
@@ -271,22 +270,14 @@ class Change {
   Effects effects_;
 };
 
-}  // namespace
-
-constinit const AccessChange kAccessChange;
-
-const Shape& AccessChange::input() const { return access_input(); }
-
-Result<std::shared_ptr<Request>> AccessChange::read(const json::Value& body) const { return read_access(body); }
-
-Evaluation AccessChange::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_access_change(const TableView& tables, const Request& request, model::Stamp stamp) {
   const AccessRequest& asked = access_request(request);
   if (is_encryption_key_command(asked.command)) return change_encryption_key(tables, asked, stamp);
   return Change(tables, asked, stamp).run();
 }
 
-void AccessChange::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const RecordOperation kAccessChange("AccessChange", kAccessInput, true, read_access, evaluate_access_change);
 
 }  // namespace stator::api

@@ -10,7 +10,6 @@
 #include "api/access/directory.h"
 #include "api/access/encryption_key_commands.h"
 #include "api/access/policy/timestamps.h"
-#include "api/operations/shared/static_answer.h"
 #include "model/text.h"
 
 namespace stator::api {
@@ -140,15 +139,7 @@ Result<std::string> test_policy(const TableView& tables, const AccessRequest& re
   return text;
 }
 
-}  // namespace
-
-constinit const AccessRead kAccessRead;
-
-const Shape& AccessRead::input() const { return access_input(); }
-
-Result<std::shared_ptr<Request>> AccessRead::read(const json::Value& body) const { return read_access(body); }
-
-Evaluation AccessRead::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_access_read(const TableView& tables, const Request& request, model::Stamp stamp) {
   const AccessRequest& asked = access_request(request);
   if (asked.command == "ListUsers") return Answer(StaticAnswer{list_users(tables)});
   if (asked.command == "ListKeys") return Answer(StaticAnswer{list_keys(tables, asked.owner)});
@@ -162,6 +153,8 @@ Evaluation AccessRead::evaluate(const TableView& tables, const Request& request,
   return Answer(StaticAnswer{std::move(*tested)});
 }
 
-void AccessRead::write_answer(const Request&, const Answer& answer, json::Writer& out) const { write_static_answer(answer, out); }
+}  // namespace
+
+constinit const RecordOperation kAccessRead("AccessRead", kAccessInput, false, read_access, evaluate_access_read);
 
 }  // namespace stator::api

@@ -25,11 +25,10 @@ constexpr Member kAccessMembers[] = {
     {"Flag", &kFlag},
     {"Days", &kDays},
 };
-constexpr Shape kAccessInput = structure_of("AccessInput", kAccessMembers);
 
 }  // namespace
 
-const Shape& access_input() { return kAccessInput; }
+constinit const Shape kAccessInput = structure_of("AccessInput", kAccessMembers);
 
 Result<std::shared_ptr<Request>> read_access(const json::Value& body) {
   auto request = std::make_shared<AccessRequest>();

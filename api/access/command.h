@@ -26,7 +26,7 @@ struct AccessRequest : Request {
   std::optional<int64_t> days;          // that an encryption key waits before it goes
 };
 
-const Shape& access_input();
+extern const Shape kAccessInput;
 Result<std::shared_ptr<Request>> read_access(const json::Value& body);
 inline const AccessRequest& access_request(const Request& request) { return static_cast<const AccessRequest&>(request); }
 

@@ -107,27 +107,7 @@ Evaluation evaluate_end_load(const TableView& tables, const Request& request, mo
   return load_effects(TableChange::Kind::kUpdate, std::move(table), kFinished);
 }
 
-}  // namespace
-
-constinit const RecordOperation kLoadStep("LoadStep", kLoadStepInput, true, read_load_step, evaluate_load_step);
-constinit const RecordOperation kEndLoad("EndLoad", kEndLoadInput, true, read_end_load, evaluate_end_load);
-constinit const BeginLoad kBeginLoad;
-
-bool has_built_indexes(const model::Table& table) {
-  return std::ranges::none_of(table.global_indexes, &model::GlobalIndex::backfilling);
-}
-
-std::string source_digits(const model::Restore& restore) {
-  constexpr size_t kDigits = 12;
-  uint64_t hash = model::checksum_of({restore.uuid, std::to_string(restore.time.micros)});
-  std::string digits;
-  for (; digits.size() < kDigits; hash >>= 4U) digits += "0123456789abcdef"[hash & 0xFU];
-  return digits;
-}
-
-const Shape& BeginLoad::input() const { return kBeginLoadInput; }
-
-Result<std::shared_ptr<Request>> BeginLoad::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_begin_load(const json::Value& body) {
   auto request = std::make_shared<BeginLoadRequest>();
   request->table_name = request->table_given = read_text(body, "TableName").value_or("");
   const int64_t time = read_integer(body, "Time").value_or(0);
@@ -143,7 +123,7 @@ Result<std::shared_ptr<Request>> BeginLoad::read(const json::Value& body) const 
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation BeginLoad::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_begin_load(const TableView& tables, const Request& request, model::Stamp stamp) {
   const auto& asked = static_cast<const BeginLoadRequest&>(request);
   const model::Restore restore{asked.owner, asked.table.name, asked.table.uuid, asked.time, 0};
   if (const model::Table* other = tables.find(asked.table_name)) {
@@ -166,11 +146,30 @@ Evaluation BeginLoad::evaluate(const TableView& tables, const Request& request, 
   return effects;
 }
 
-void BeginLoad::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
+void write_begin_load_response(const Request& request, const Answer& answer, json::Writer& out) {
   const model::Table& table = std::get<TableAnswer>(answer).table;
   const bool managed = names_managed_key(static_cast<const BeginLoadRequest&>(request).table.kms_key);
   out.begin_object().key("Load").integer(table.id.value).key("Finished").boolean(!table.restore);
   out.key("KeyReplaced").boolean(table.restore && table.kms_key == kManagedKey && !managed).end_object();
+}
+
+}  // namespace
+
+constinit const RecordOperation kLoadStep("LoadStep", kLoadStepInput, true, read_load_step, evaluate_load_step);
+constinit const RecordOperation kBeginLoad("BeginLoad", kBeginLoadInput, true, read_begin_load, evaluate_begin_load,
+                                           write_begin_load_response);
+constinit const RecordOperation kEndLoad("EndLoad", kEndLoadInput, true, read_end_load, evaluate_end_load);
+
+bool has_built_indexes(const model::Table& table) {
+  return std::ranges::none_of(table.global_indexes, &model::GlobalIndex::backfilling);
+}
+
+std::string source_digits(const model::Restore& restore) {
+  constexpr size_t kDigits = 12;
+  uint64_t hash = model::checksum_of({restore.uuid, std::to_string(restore.time.micros)});
+  std::string digits;
+  for (; digits.size() < kDigits; hash >>= 4U) digits += "0123456789abcdef"[hash & 0xFU];
+  return digits;
 }
 
 TypedCall load_step_call(LoadStep step, const model::Table& table, uint32_t attempt) {

@@ -36,18 +36,7 @@ struct BeginLoadRequest : CreateTableRequest {
 // Creates a table from a stored definition, for a client to load. An unfinished load from the same source starts again.
 // The answer has "Load", which names the load in later requests; "Finished", if an earlier load has made the table from this
 // source and moment; and "KeyReplaced", if the definition's encryption key does not exist here.
-class BeginLoad final : public TableOperation {
- public:
-  std::string_view name() const override { return "BeginLoad"; }
-  const Shape& input() const override;
-  bool writes() const override { return true; }
-  Evaluation evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
-
- protected:
-  Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
-};
-extern const BeginLoad kBeginLoad;
+extern const RecordOperation kBeginLoad;
 std::string begin_load_body(std::string_view target, const model::Table& stored, model::Stamp time, std::string_view secret);
 
 // Says that all items were loaded. It is repeated until its answer has "Finished": then the global indexes are built, and the

@@ -5,7 +5,6 @@
 
 #include "api/internal/no_stream_message.h"
 #include "api/operations/shared/common.h"
-#include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/table_state.h"
 
 namespace stator::api {
@@ -57,15 +56,9 @@ std::vector<std::string> tables_with_triggers(const TableView& tables) {
   return names;
 }
 
-constinit const CreateTrigger kCreateTrigger;
-constinit const UpdateTrigger kUpdateTrigger;
-constinit const DeleteTrigger kDeleteTrigger;
-constinit const ListTriggers kListTriggers;
+namespace {
 
-const Shape& DeleteTrigger::input() const { return kDeleteTriggerInput; }
-const Shape& ListTriggers::input() const { return kListTriggersInput; }
-
-Result<std::shared_ptr<Request>> CreateTrigger::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_create_trigger(const json::Value& body) {
   auto request = std::make_shared<TriggerRequest>();
   request->trigger = read_trigger(body);
   request->trigger.created_micros = 0;
@@ -75,7 +68,7 @@ Result<std::shared_ptr<Request>> CreateTrigger::read(const json::Value& body) co
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation CreateTrigger::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_create_trigger(const TableView& tables, const Request& request, model::Stamp stamp) {
   Trigger trigger = trigger_of(request);
   const auto usable = find_usable_table(tables, request, TableUse::kItems, table_not_found(trigger.table));
   if (!usable) return usable.error();
@@ -99,7 +92,7 @@ Evaluation CreateTrigger::evaluate(const TableView& tables, const Request& reque
   return effects;
 }
 
-Evaluation UpdateTrigger::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_update_trigger(const TableView& tables, const Request& request, model::Stamp) {
   Trigger trigger = trigger_of(request);
   if (tables.find(trigger.table) != nullptr) {  // a trigger outlives its table
     const auto usable = find_usable_table(tables, request, TableUse::kItems, table_not_found(trigger.table));
@@ -121,13 +114,13 @@ Evaluation UpdateTrigger::evaluate(const TableView& tables, const Request& reque
   return effects;
 }
 
-Result<std::shared_ptr<Request>> DeleteTrigger::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_delete_trigger(const json::Value& body) {
   auto request = std::make_shared<TriggerRequest>();
   request->trigger.name = *read_text(body, "TriggerName");
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation DeleteTrigger::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_delete_trigger(const TableView& tables, const Request& request, model::Stamp) {
   const model::DocumentId id = document_of(trigger_of(request));
   if (tables.document(id) == nullptr) return resource_not_found("Trigger: " + id.name + " not found").error;
   Effects effects;
@@ -136,11 +129,11 @@ Evaluation DeleteTrigger::evaluate(const TableView& tables, const Request& reque
   return effects;
 }
 
-Result<std::shared_ptr<Request>> ListTriggers::read(const json::Value&) const {
+Result<std::shared_ptr<Request>> read_list_triggers(const json::Value&) {
   return std::shared_ptr<Request>(std::make_shared<TriggerRequest>());
 }
 
-Evaluation ListTriggers::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_list_triggers(const TableView& tables, const Request& request, model::Stamp) {
   const auto& shown = static_cast<const TriggerRequest&>(request).tables_with_targets;
   StaticAnswer answer;
   json::Writer out(answer.json);
@@ -155,14 +148,15 @@ Evaluation ListTriggers::evaluate(const TableView& tables, const Request& reques
   return Answer(std::move(answer));
 }
 
-void CreateTrigger::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
-void DeleteTrigger::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
-void ListTriggers::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const RecordOperation kCreateTrigger("CreateTrigger", kTriggerShape, true, read_create_trigger,
+                                               evaluate_create_trigger);
+constinit const RecordOperation kUpdateTrigger("UpdateTrigger", kTriggerShape, true, read_create_trigger,
+                                               evaluate_update_trigger);
+constinit const RecordOperation kDeleteTrigger("DeleteTrigger", kDeleteTriggerInput, true, read_delete_trigger,
+                                               evaluate_delete_trigger);
+constinit const RecordOperation kListTriggers("ListTriggers", kListTriggersInput, false, read_list_triggers,
+                                              evaluate_list_triggers);
 
 }  // namespace stator::api

@@ -3,7 +3,6 @@
 
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/encryption_keys.h"
-#include "api/operations/shared/static_answer.h"
 
 namespace stator::api {
 namespace {
@@ -12,19 +11,13 @@ constexpr Shape kKmsKeyId = api::string_of("KeyIdType", {1, 2048});
 constexpr Member kDescribeKeyMembers[] = {{"KeyId", &kKmsKeyId, kRequired}};
 constexpr Shape kDescribeKeyInput = structure_of("DescribeKeyRequest", kDescribeKeyMembers);
 
-}  // namespace
-
-constinit const DescribeKey kDescribeKey;
-
-const Shape& DescribeKey::input() const { return kDescribeKeyInput; }
-
-Result<std::shared_ptr<Request>> DescribeKey::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_describe_key(const json::Value& body) {
   const std::string_view key = read_text(body, "KeyId").value_or("");
   if (key.ends_with(kManagedKeyAlias) || key.ends_with(kManagedKey)) return std::make_shared<Request>();
   return validation_error("Stator describes only the key alias/aws/dynamodb. `stator kms list` shows the others");
 }
 
-Result<Answer> DescribeKey::answer(const Request& request) const {
+Result<Answer> evaluate_describe_key(const Request& request) {
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("KeyMetadata").begin_object().key("AWSAccountId").string("000000000000");
@@ -35,8 +28,9 @@ Result<Answer> DescribeKey::answer(const Request& request) const {
   return Answer(std::move(answer));
 }
 
-void DescribeKey::write_answer(const Request& /*request*/, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const StaticFunction kDescribeKey("TrentService.DescribeKey", kDescribeKeyInput, evaluate_describe_key,
+                                            read_describe_key);
 
 }  // namespace stator::api

@@ -4,23 +4,12 @@
 
 #include <string_view>
 
-#include "api/operation.h"
+#include "api/operations/shared/static_answer.h"
 
 namespace stator::api {
 
 inline constexpr std::string_view kKmsTargetPrefix = "TrentService.";
 
-class DescribeKey final : public StaticOperation {
- public:
-  std::string_view name() const override { return "TrentService.DescribeKey"; }
-  const Shape& input() const override;
-  Result<Answer> answer(const Request& request) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
-
- protected:
-  Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
-};
-
-extern const DescribeKey kDescribeKey;
+extern const StaticFunction kDescribeKey;
 
 }  // namespace stator::api

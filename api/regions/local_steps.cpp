@@ -1,7 +1,7 @@
 // The steps by which a region notes what it has found out by itself.
 #include <algorithm>
 
-#include "api/operations/tables/delete_table.h"
+#include "api/operations/tables/table_operations.h"
 #include "api/regions/pending_tables.h"
 #include "api/regions/removal.h"
 #include "api/regions/replica_damage.h"

@@ -3,7 +3,7 @@
 
 #include "api/operations/shared/bulk_record.h"
 #include "api/operations/shared/table_description.h"
-#include "api/operations/tables/delete_table.h"
+#include "api/operations/tables/table_operations.h"
 #include "api/operations/tables/update_table.h"
 #include "api/regions/followed_settings.h"
 #include "api/regions/pending_tables.h"

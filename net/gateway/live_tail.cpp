@@ -11,7 +11,7 @@
 #include "api/operations/streams/get_records.h"
 #include "api/operations/streams/get_shard_iterator.h"
 #include "api/operations/streams/list_streams.h"
-#include "api/operations/tables/describe_table.h"
+#include "api/operations/tables/table_operations.h"
 #include "net/gateway/answer_cost.h"
 #include "os/wall_clock.h"
 

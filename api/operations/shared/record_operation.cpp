@@ -7,6 +7,7 @@
 namespace stator::api {
 
 void RecordOperation::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
+  if (writer_ != nullptr) return writer_(request, answer, out);
   const auto* table = std::get_if<TableAnswer>(&answer);
   if (table == nullptr) return write_static_answer(answer, out);
   out.begin_object().key("TableDescription");

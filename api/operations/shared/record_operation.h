@@ -1,5 +1,5 @@
-// RecordOperation: an operation on what group 0 keeps beside the tables, as two functions: a body to a request, and the request
-// evaluated to JSON, or to a table that is being made. Pure.
+// RecordOperation: an operation on the tables or the records that group 0 keeps, as functions: a body to a request, the request
+// evaluated, and the result to a response. Pure.
 #pragma once
 
 #include <memory>
@@ -13,9 +13,12 @@ class RecordOperation final : public TableOperation {
  public:
   using Reader = Result<std::shared_ptr<Request>> (*)(const json::Value& body);
   using Evaluator = Evaluation (*)(const TableView& tables, const Request& request, model::Stamp stamp);
+  using ResponseWriter = void (*)(const Request& request, const Answer& answer, json::Writer& out);
 
-  constexpr RecordOperation(std::string_view operation, const Shape& shape, bool writes, Reader reader, Evaluator evaluator)
-      : operation_(operation), shape_(&shape), writes_(writes), reader_(reader), evaluator_(evaluator) {}
+  // Without a `writer`, the evaluation must give JSON, or a table that is being made.
+  constexpr RecordOperation(std::string_view operation, const Shape& shape, bool writes, Reader reader, Evaluator evaluator,
+                            ResponseWriter writer = nullptr)
+      : operation_(operation), shape_(&shape), writes_(writes), reader_(reader), evaluator_(evaluator), writer_(writer) {}
   std::string_view name() const override { return operation_; }
   const Shape& input() const override { return *shape_; }
   bool writes() const override { return writes_; }
@@ -33,6 +36,7 @@ class RecordOperation final : public TableOperation {
   bool writes_;
   Reader reader_;
   Evaluator evaluator_;
+  ResponseWriter writer_;
 };
 
 }  // namespace stator::api

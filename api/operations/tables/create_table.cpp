@@ -219,13 +219,7 @@ Result<void> read_schema(const json::Value& body, model::Table& table) {
   return check_projected_attributes(table);
 }
 
-}  // namespace
-
-constinit const CreateTable kCreateTable;
-
-const Shape& CreateTable::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> CreateTable::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_create_table(const json::Value& body) {
   auto request = std::make_shared<CreateTableRequest>();
   model::Table& table = request->table;
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
@@ -257,7 +251,7 @@ Result<std::shared_ptr<Request>> CreateTable::read(const json::Value& body) cons
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation CreateTable::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_create_table(const TableView& tables, const Request& request, model::Stamp stamp) {
   if (tables.find(request.table_name) != nullptr)
     return resource_in_use("Table already exists: " + request.table_name).error;
   TableChange change{TableChange::Kind::kCreate, static_cast<const CreateTableRequest&>(request).table};
@@ -279,7 +273,7 @@ Evaluation CreateTable::evaluate(const TableView& tables, const Request& request
   return effects;
 }
 
-void CreateTable::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
+void write_create_table_response(const Request& request, const Answer& answer, json::Writer& out) {
   const auto* table = std::get_if<TableAnswer>(&answer);
   STATOR_ASSERT(table != nullptr, "CreateTable gives table answers");
   Pending pending;
@@ -288,5 +282,10 @@ void CreateTable::write_answer(const Request& request, const Answer& answer, jso
   write_table_description(request, *table, Detail::kCreated, pending, out);
   out.end_object();
 }
+
+}  // namespace
+
+constinit const RecordOperation kCreateTable("CreateTable", kInput, true, read_create_table, evaluate_create_table,
+                                             write_create_table_response);
 
 }  // namespace stator::api

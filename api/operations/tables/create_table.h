@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "api/operation.h"
+#include "api/operations/shared/record_operation.h"
 
 namespace stator::api {
 
@@ -16,18 +16,6 @@ struct CreateTableRequest : Request {
   TagChanges tag_changes() const override { return {.added = table.tags}; }
 };
 
-class CreateTable final : public TableOperation {
- public:
-  std::string_view name() const override { return "CreateTable"; }
-  const Shape& input() const override;
-  bool writes() const override { return true; }
-  Evaluation evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
-
- protected:
-  Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
-};
-
-extern const CreateTable kCreateTable;
+extern const RecordOperation kCreateTable;
 
 }  // namespace stator::api

@@ -1,9 +1,8 @@
-// DeleteResourcePolicy. Pure.
-#include "api/operations/tables/delete_resource_policy.h"
+// DeleteResourcePolicy: takes a resource's policy away. Source: API_DeleteResourcePolicy. Pure.
+#include "api/operations/tables/table_operations.h"
 
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/resource_policy.h"
-#include "api/operations/shared/static_answer.h"
 #include "api/shapes/table_shapes.h"
 
 namespace stator::api {
@@ -16,20 +15,14 @@ constexpr Member kDeleteResourcePolicyMembers[] = {
 };
 constexpr Shape kDeleteResourcePolicyInput = structure_of("DeleteResourcePolicyInput", kDeleteResourcePolicyMembers);
 
-}  // namespace
-
-constinit const DeleteResourcePolicy kDeleteResourcePolicy;
-
-const Shape& DeleteResourcePolicy::input() const { return kDeleteResourcePolicyInput; }
-
-Result<std::shared_ptr<Request>> DeleteResourcePolicy::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_delete_resource_policy(const json::Value& body) {
   auto request = std::make_shared<ResourcePolicyRequest>();
   if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   request->expected = read_text(body, "ExpectedRevisionId").value_or("");
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation DeleteResourcePolicy::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_delete_resource_policy(const TableView& tables, const Request& request, model::Stamp stamp) {
   const ResourcePolicyRequest& asked_for = static_cast<const ResourcePolicyRequest&>(request);
   if (auto found = find_policy_resource(tables, asked_for); !found) return found.error();
   const std::string name = policy_document_name(asked_for);
@@ -43,8 +36,9 @@ Evaluation DeleteResourcePolicy::evaluate(const TableView& tables, const Request
   return effects;
 }
 
-void DeleteResourcePolicy::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const RecordOperation kDeleteResourcePolicy("DeleteResourcePolicy", kDeleteResourcePolicyInput, true,
+                                                      read_delete_resource_policy, evaluate_delete_resource_policy);
 
 }  // namespace stator::api

@@ -1,5 +1,6 @@
-// DeleteTable. Pure.
-#include "api/operations/tables/delete_table.h"
+// DeleteTable: drops a table and its items, unless it is protected. Evaluated by group 0's leader. Source:
+// API_DeleteTable. Pure.
+#include "api/operations/tables/table_operations.h"
 
 #include <algorithm>
 
@@ -22,17 +23,7 @@ constexpr Member kMembers[] = {
 };
 constexpr Shape kInput = structure_of("DeleteTableInput", kMembers);
 
-}  // namespace
-
-constinit const DeleteTable kDeleteTable;
-
-const Shape& DeleteTable::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> DeleteTable::read(const json::Value& body) const {
-  return read_table_request(body);
-}
-
-Evaluation DeleteTable::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_delete_table(const TableView& tables, const Request& request, model::Stamp stamp) {
   const model::Table* table = find_described_table(tables, request);
   if (table == nullptr) return table_not_found(request.table_name).error;
   if (auto done = check_changeable(*table); !done) return std::move(done).error();
@@ -73,12 +64,17 @@ Evaluation DeleteTable::evaluate(const TableView& tables, const Request& request
   return effects;
 }
 
-void DeleteTable::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
+void write_delete_table_response(const Request& request, const Answer& answer, json::Writer& out) {
   const auto* table = std::get_if<TableAnswer>(&answer);
   STATOR_ASSERT(table != nullptr, "DeleteTable gives table answers");
   out.begin_object().key("TableDescription");
   write_table_description(request, *table, Detail::kDeleted, {}, out);
   out.end_object();
 }
+
+}  // namespace
+
+constinit const RecordOperation kDeleteTable("DeleteTable", kInput, true, read_table_request, evaluate_delete_table,
+                                             write_delete_table_response);
 
 }  // namespace stator::api

@@ -1,7 +1,6 @@
-// DescribeEndpoints. Pure.
-#include "api/operations/tables/describe_endpoints.h"
-#include "api/operations/shared/static_answer.h"
-
+// DescribeEndpoints: where to send requests: to where this one was sent. Answered from the request alone.
+// Source: API_DescribeEndpoints. Pure.
+#include "api/operations/tables/table_operations.h"
 
 namespace stator::api {
 namespace {
@@ -11,17 +10,7 @@ constexpr Shape kInput = structure_of("DescribeEndpointsRequest", {});
 // How long clients may use the answer.
 constexpr int64_t kCachePeriodMinutes = 1440;
 
-}  // namespace
-
-constinit const DescribeEndpoints kDescribeEndpoints;
-
-const Shape& DescribeEndpoints::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> DescribeEndpoints::read(const json::Value&) const {
-  return std::make_shared<Request>();
-}
-
-Result<Answer> DescribeEndpoints::answer(const Request& request) const {
+Result<Answer> evaluate_describe_endpoints(const Request& request) {
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("Endpoints").begin_array().begin_object();
@@ -30,8 +19,8 @@ Result<Answer> DescribeEndpoints::answer(const Request& request) const {
   return Answer(std::move(answer));
 }
 
-void DescribeEndpoints::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const StaticFunction kDescribeEndpoints("DescribeEndpoints", kInput, evaluate_describe_endpoints);
 
 }  // namespace stator::api

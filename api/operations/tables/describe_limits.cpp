@@ -1,31 +1,20 @@
-// DescribeLimits. Pure.
-#include "api/operations/tables/describe_limits.h"
-#include "api/operations/shared/static_answer.h"
-
+// DescribeLimits: the account's quotas, which Stator does not enforce. Answered from the request alone.
+// Source: API_DescribeLimits. Pure.
+#include "api/operations/tables/table_operations.h"
 
 namespace stator::api {
 namespace {
 
 constexpr Shape kInput = structure_of("DescribeLimitsInput", {});
 
-}  // namespace
-
-constinit const DescribeLimits kDescribeLimits;
-
-const Shape& DescribeLimits::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> DescribeLimits::read(const json::Value&) const {
-  return std::make_shared<Request>();
-}
-
-Result<Answer> DescribeLimits::answer(const Request&) const {
+Result<Answer> evaluate_describe_limits(const Request&) {
   // The service's default quotas.
   return Answer(StaticAnswer{R"({"AccountMaxReadCapacityUnits":80000,"AccountMaxWriteCapacityUnits":80000,)"
                              R"("TableMaxReadCapacityUnits":40000,"TableMaxWriteCapacityUnits":40000})"});
 }
 
-void DescribeLimits::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const StaticFunction kDescribeLimits("DescribeLimits", kInput, evaluate_describe_limits);
 
 }  // namespace stator::api

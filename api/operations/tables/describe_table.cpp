@@ -1,5 +1,6 @@
-// DescribeTable. Pure.
-#include "api/operations/tables/describe_table.h"
+// DescribeTable: all that is known of a table. Evaluated by any fresh replica of group 0. Source:
+// API_DescribeTable. Pure.
+#include "api/operations/tables/table_operations.h"
 
 #include <algorithm>
 
@@ -20,17 +21,7 @@ constexpr Member kMembers[] = {
 };
 constexpr Shape kInput = structure_of("DescribeTableInput", kMembers);
 
-}  // namespace
-
-constinit const DescribeTable kDescribeTable;
-
-const Shape& DescribeTable::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> DescribeTable::read(const json::Value& body) const {
-  return read_table_request(body);
-}
-
-Evaluation DescribeTable::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_describe_table(const TableView& tables, const Request& request, model::Stamp stamp) {
   const model::Table* table = find_described_table(tables, request);
   if (table == nullptr) {
     Error error = table_not_found(request.table_name).error;
@@ -46,7 +37,7 @@ Evaluation DescribeTable::evaluate(const TableView& tables, const Request& reque
   return Answer(std::move(answer));
 }
 
-void DescribeTable::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
+void write_describe_table_response(const Request& request, const Answer& answer, json::Writer& out) {
   const auto* table = std::get_if<TableAnswer>(&answer);
   STATOR_ASSERT(table != nullptr, "DescribeTable gives table answers");
   out.begin_object().key("Table");
@@ -55,5 +46,10 @@ void DescribeTable::write_answer(const Request& request, const Answer& answer, j
   write_table_description(request, *table, detail, {}, out);
   out.end_object();
 }
+
+}  // namespace
+
+constinit const RecordOperation kDescribeTable("DescribeTable", kInput, false, read_table_request, evaluate_describe_table,
+                                               write_describe_table_response);
 
 }  // namespace stator::api

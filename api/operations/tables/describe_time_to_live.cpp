@@ -1,7 +1,7 @@
-// DescribeTimeToLive. Pure.
-#include "api/operations/tables/describe_time_to_live.h"
+// DescribeTimeToLive: whether a table's items expire, and by which attribute. Evaluated by any fresh replica of group 0.
+// Source: API_DescribeTimeToLive. Pure.
+#include "api/operations/tables/table_operations.h"
 
-#include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/table_description.h"
 #include "api/shapes/table_shapes.h"
 
@@ -15,17 +15,7 @@ constexpr Member kMembers[] = {
 };
 constexpr Shape kInput = structure_of("DescribeTimeToLiveInput", kMembers);
 
-}  // namespace
-
-constinit const DescribeTimeToLive kDescribeTimeToLive;
-
-const Shape& DescribeTimeToLive::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> DescribeTimeToLive::read(const json::Value& body) const {
-  return read_table_request(body);
-}
-
-Evaluation DescribeTimeToLive::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_describe_time_to_live(const TableView& tables, const Request& request, model::Stamp) {
   const model::Table* table = find_table(tables, request);
   if (table == nullptr) return table_not_found(request.table_name).error;
   StaticAnswer answer;
@@ -38,8 +28,9 @@ Evaluation DescribeTimeToLive::evaluate(const TableView& tables, const Request& 
   return Answer(std::move(answer));
 }
 
-void DescribeTimeToLive::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const RecordOperation kDescribeTimeToLive("DescribeTimeToLive", kInput, false, read_table_request,
+                                                    evaluate_describe_time_to_live);
 
 }  // namespace stator::api

@@ -1,8 +1,9 @@
-// GetResourcePolicy. Pure.
-#include "api/operations/tables/get_resource_policy.h"
+// GetResourcePolicy: no table has a policy, which the service says by PolicyNotFoundException. Evaluated by
+// any fresh replica of group 0. Source: API_GetResourcePolicy. Pure.
+#include "api/operations/shared/tags.h"
+#include "api/operations/tables/table_operations.h"
 
 #include "api/operations/shared/resource_policy.h"
-#include "api/operations/shared/static_answer.h"
 #include "api/shapes/table_shapes.h"
 
 namespace stator::api {
@@ -15,19 +16,13 @@ constexpr Member kMembers[] = {
 };
 constexpr Shape kInput = structure_of("GetResourcePolicyInput", kMembers);
 
-}  // namespace
-
-constinit const GetResourcePolicy kGetResourcePolicy;
-
-const Shape& GetResourcePolicy::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> GetResourcePolicy::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_get_resource_policy(const json::Value& body) {
   auto request = std::make_shared<ResourcePolicyRequest>();
   if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation GetResourcePolicy::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_get_resource_policy(const TableView& tables, const Request& request, model::Stamp) {
   const auto& asked = static_cast<const ResourcePolicyRequest&>(request);
   if (auto found = find_policy_resource(tables, asked); !found) return found.error();
   const auto policy = find_resource_policy(tables, policy_document_name(asked));
@@ -38,8 +33,9 @@ Evaluation GetResourcePolicy::evaluate(const TableView& tables, const Request& r
   return Answer(StaticAnswer{std::move(answer)});
 }
 
-void GetResourcePolicy::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const RecordOperation kGetResourcePolicy("GetResourcePolicy", kInput, false, read_get_resource_policy,
+                                                   evaluate_get_resource_policy);
 
 }  // namespace stator::api

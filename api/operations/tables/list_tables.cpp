@@ -23,20 +23,14 @@ constexpr Member kMembers[] = {
 };
 constexpr Shape kInput = structure_of("ListTablesInput", kMembers);
 
-}  // namespace
-
-constinit const ListTables kListTables;
-
-const Shape& ListTables::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> ListTables::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_list_tables(const json::Value& body) {
   auto request = std::make_shared<ListTablesRequest>();
   request->after = read_text(body, "ExclusiveStartTableName").value_or("");
   request->limit = static_cast<uint32_t>(read_integer(body, "Limit").value_or(model::kListTablesLimitMax));
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation ListTables::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_list_tables(const TableView& tables, const Request& request, model::Stamp) {
   const auto& list = static_cast<const ListTablesRequest&>(request);
   TableListAnswer answer;
   tables.list_subset(TableSubset::kVisible, list.after, [&](const model::Table& table) {
@@ -48,7 +42,7 @@ Evaluation ListTables::evaluate(const TableView& tables, const Request& request,
   return Answer(std::move(answer));
 }
 
-void ListTables::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
+void write_list_tables_response(const Request&, const Answer& answer, json::Writer& out) {
   const auto* list = std::get_if<TableListAnswer>(&answer);
   STATOR_ASSERT(list != nullptr, "ListTables gives a list of tables");
   out.begin_object().key("TableNames").begin_array();
@@ -57,5 +51,10 @@ void ListTables::write_answer(const Request&, const Answer& answer, json::Writer
   if (list->more) out.key("LastEvaluatedTableName").string(list->names.back());
   out.end_object();
 }
+
+}  // namespace
+
+constinit const RecordOperation kListTables("ListTables", kInput, false, read_list_tables, evaluate_list_tables,
+                                            write_list_tables_response);
 
 }  // namespace stator::api

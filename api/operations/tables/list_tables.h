@@ -2,7 +2,7 @@
 // API_ListTables. Pure.
 #pragma once
 
-#include "api/operation.h"
+#include "api/operations/shared/record_operation.h"
 
 namespace stator::api {
 
@@ -11,18 +11,6 @@ struct ListTablesRequest : Request {
   uint32_t limit = 0;
 };
 
-class ListTables final : public TableOperation {
- public:
-  std::string_view name() const override { return "ListTables"; }
-  const Shape& input() const override;
-  bool writes() const override { return false; }
-  Evaluation evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
-
- protected:
-  Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
-};
-
-extern const ListTables kListTables;
+extern const RecordOperation kListTables;
 
 }  // namespace stator::api

@@ -1,7 +1,8 @@
-// ListTagsOfResource. Pure.
-#include "api/operations/tables/list_tags_of_resource.h"
+// ListTagsOfResource: a table's tags, all in one page. Evaluated by any fresh replica of group 0.
+// Source: API_ListTagsOfResource. Pure.
+#include "api/operations/shared/tags.h"
+#include "api/operations/tables/table_operations.h"
 
-#include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/table_description.h"
 #include "api/shapes/table_shapes.h"
 
@@ -16,26 +17,21 @@ constexpr Member kMembers[] = {
 };
 constexpr Shape kInput = structure_of("ListTagsOfResourceInput", kMembers);
 
-}  // namespace
-
-constinit const ListTagsOfResource kListTagsOfResource;
-
-const Shape& ListTagsOfResource::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> ListTagsOfResource::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_list_tags_of_resource(const json::Value& body) {
   auto request = std::make_shared<ResourceRequest>();
   if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation ListTagsOfResource::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_list_tags_of_resource(const TableView& tables, const Request& request, model::Stamp) {
   const auto tags = find_tags(tables, static_cast<const ResourceRequest&>(request));
   if (!tags) return tags.error();
   return Answer(StaticAnswer{tag_list_json(*tags)});
 }
 
-void ListTagsOfResource::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const RecordOperation kListTagsOfResource("ListTagsOfResource", kInput, false, read_list_tags_of_resource,
+                                                    evaluate_list_tags_of_resource);
 
 }  // namespace stator::api

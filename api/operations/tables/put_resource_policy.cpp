@@ -1,9 +1,8 @@
-// PutResourcePolicy. Pure.
-#include "api/operations/tables/put_resource_policy.h"
+// PutResourcePolicy: says who may use a table or a stream, beside what users are allowed. Source: API_PutResourcePolicy. Pure.
+#include "api/operations/tables/table_operations.h"
 
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/resource_policy.h"
-#include "api/operations/shared/static_answer.h"
 #include "api/shapes/table_shapes.h"
 
 namespace stator::api {
@@ -22,13 +21,7 @@ constexpr Member kPutResourcePolicyMembers[] = {
 };
 constexpr Shape kPutResourcePolicyInput = structure_of("PutResourcePolicyInput", kPutResourcePolicyMembers);
 
-}  // namespace
-
-constinit const PutResourcePolicy kPutResourcePolicy;
-
-const Shape& PutResourcePolicy::input() const { return kPutResourcePolicyInput; }
-
-Result<std::shared_ptr<Request>> PutResourcePolicy::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_put_resource_policy(const json::Value& body) {
   auto request = std::make_shared<ResourcePolicyRequest>();
   if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   auto policy = canonical_policy(*read_text(body, "Policy"), request->label.empty() ? PolicyOwner::kTable : PolicyOwner::kStream);
@@ -39,7 +32,7 @@ Result<std::shared_ptr<Request>> PutResourcePolicy::read(const json::Value& body
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation PutResourcePolicy::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_put_resource_policy(const TableView& tables, const Request& request, model::Stamp stamp) {
   const ResourcePolicyRequest& put = static_cast<const ResourcePolicyRequest&>(request);
   if (auto found = find_policy_resource(tables, put); !found) return found.error();
   const std::string name = policy_document_name(put);
@@ -58,8 +51,9 @@ Evaluation PutResourcePolicy::evaluate(const TableView& tables, const Request& r
   return effects;
 }
 
-void PutResourcePolicy::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const RecordOperation kPutResourcePolicy("PutResourcePolicy", kPutResourcePolicyInput, true, read_put_resource_policy,
+                                                   evaluate_put_resource_policy);
 
 }  // namespace stator::api

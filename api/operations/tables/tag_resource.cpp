@@ -1,5 +1,7 @@
-// TagResource. Pure.
-#include "api/operations/tables/tag_resource.h"
+// TagResource: gives a table tags; those that it has already get new values. Evaluated by group 0's leader.
+// Source: API_TagResource. Pure.
+#include "api/operations/shared/tags.h"
+#include "api/operations/tables/table_operations.h"
 
 #include <algorithm>
 
@@ -18,13 +20,13 @@ constexpr Member kMembers[] = {
 };
 constexpr Shape kInput = structure_of("TagResourceInput", kMembers);
 
-}  // namespace
+struct TagResourceRequest : ResourceRequest {
+  Tags tags;
 
-constinit const TagResource kTagResource;
+  TagChanges tag_changes() const override { return {.added = tags}; }
+};
 
-const Shape& TagResource::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> TagResource::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_tag_resource(const json::Value& body) {
   auto request = std::make_shared<TagResourceRequest>();
   if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   const auto list = *json::member(body, "Tags");
@@ -35,7 +37,7 @@ Result<std::shared_ptr<Request>> TagResource::read(const json::Value& body) cons
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation TagResource::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_tag_resource(const TableView& tables, const Request& request, model::Stamp) {
   const auto& asked = static_cast<const TagResourceRequest&>(request);
   return change_tags(tables, asked, [&](Tags& tags) -> Result<void> {
     for (const auto& tag : asked.tags) {
@@ -51,6 +53,11 @@ Evaluation TagResource::evaluate(const TableView& tables, const Request& request
 }
 
 // The service answers with no body at all.
-void TagResource::write_answer(const Request&, const Answer&, json::Writer&) const {}
+void write_tag_resource_response(const Request&, const Answer&, json::Writer&) {}
+
+}  // namespace
+
+constinit const RecordOperation kTagResource("TagResource", kInput, true, read_tag_resource, evaluate_tag_resource,
+                                             write_tag_resource_response);
 
 }  // namespace stator::api

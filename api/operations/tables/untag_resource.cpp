@@ -1,5 +1,7 @@
-// UntagResource. Pure.
-#include "api/operations/tables/untag_resource.h"
+// UntagResource: takes tags off a table; keys that it does not have are no error. Evaluated by group 0's
+// leader. Source: API_UntagResource. Pure.
+#include "api/operations/shared/tags.h"
+#include "api/operations/tables/table_operations.h"
 
 #include <algorithm>
 
@@ -17,13 +19,13 @@ constexpr Member kMembers[] = {
 };
 constexpr Shape kInput = structure_of("UntagResourceInput", kMembers);
 
-}  // namespace
+struct UntagResourceRequest : ResourceRequest {
+  std::vector<std::string> keys;
 
-constinit const UntagResource kUntagResource;
+  TagChanges tag_changes() const override { return {.removed = keys}; }
+};
 
-const Shape& UntagResource::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> UntagResource::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_untag_resource(const json::Value& body) {
   auto request = std::make_shared<UntagResourceRequest>();
   if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   const auto list = *json::member(body, "TagKeys");
@@ -34,7 +36,7 @@ Result<std::shared_ptr<Request>> UntagResource::read(const json::Value& body) co
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation UntagResource::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+Evaluation evaluate_untag_resource(const TableView& tables, const Request& request, model::Stamp) {
   const auto& asked = static_cast<const UntagResourceRequest&>(request);
   return change_tags(tables, asked, [&](Tags& tags) -> Result<void> {
     std::erase_if(tags, [&](const auto& tag) { return std::ranges::count(asked.keys, tag.first) > 0; });
@@ -43,6 +45,11 @@ Evaluation UntagResource::evaluate(const TableView& tables, const Request& reque
 }
 
 // The service answers with no body at all.
-void UntagResource::write_answer(const Request&, const Answer&, json::Writer&) const {}
+void write_untag_resource_response(const Request&, const Answer&, json::Writer&) {}
+
+}  // namespace
+
+constinit const RecordOperation kUntagResource("UntagResource", kInput, true, read_untag_resource, evaluate_untag_resource,
+                                               write_untag_resource_response);
 
 }  // namespace stator::api

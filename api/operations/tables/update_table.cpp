@@ -254,11 +254,19 @@ Result<void> apply_encryption(const TableView& tables, const UpdateTableRequest&
 
 }  // namespace
 
-constinit const UpdateTable kUpdateTable;
+Evaluation update_this_region(const TableView& tables, UpdateTableRequest request, model::Stamp stamp) {
+  request.this_region_only = true;
+  return kUpdateTable.evaluate(tables, request, stamp);
+}
 
-const Shape& UpdateTable::input() const { return kInput; }
+std::string for_this_region(std::string body) {
+  json::prepend_member(kThisRegionOnlyMember, "yes", body);
+  return body;
+}
 
-Result<std::shared_ptr<Request>> UpdateTable::read(const json::Value& body) const {
+namespace {
+
+Result<std::shared_ptr<Request>> read_update_table(const json::Value& body) {
   auto request = std::make_shared<UpdateTableRequest>();
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
   request->on_demand = read_on_demand(body);
@@ -289,7 +297,7 @@ Result<std::shared_ptr<Request>> UpdateTable::read(const json::Value& body) cons
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation UpdateTable::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_update_table(const TableView& tables, const Request& request, model::Stamp stamp) {
   const auto& update = static_cast<const UpdateTableRequest&>(request);
   const model::Table* before = find_table(tables, request);
   if (before == nullptr) return table_not_found(request.table_name).error;
@@ -334,17 +342,7 @@ Evaluation UpdateTable::evaluate(const TableView& tables, const Request& request
   return effects;
 }
 
-Evaluation update_this_region(const TableView& tables, UpdateTableRequest request, model::Stamp stamp) {
-  request.this_region_only = true;
-  return kUpdateTable.evaluate(tables, request, stamp);
-}
-
-std::string for_this_region(std::string body) {
-  json::prepend_member(kThisRegionOnlyMember, "yes", body);
-  return body;
-}
-
-void UpdateTable::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
+void write_update_table_response(const Request& request, const Answer& answer, json::Writer& out) {
   const auto* table = std::get_if<TableAnswer>(&answer);
   STATOR_ASSERT(table != nullptr, "UpdateTable gives table answers");
   const auto& update = static_cast<const UpdateTableRequest&>(request);
@@ -358,5 +356,10 @@ void UpdateTable::write_answer(const Request& request, const Answer& answer, jso
   write_table_description(request, *table, Detail::kWhole, pending, out);
   out.end_object();
 }
+
+}  // namespace
+
+constinit const RecordOperation kUpdateTable("UpdateTable", kInput, true, read_update_table, evaluate_update_table,
+                                             write_update_table_response);
 
 }  // namespace stator::api

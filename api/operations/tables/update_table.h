@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "api/operation.h"
+#include "api/operations/shared/record_operation.h"
 #include "api/operations/tables/index_updates.h"
 #include "api/operations/shared/specifications.h"
 #include "api/operations/shared/throughput.h"
@@ -34,18 +34,6 @@ Evaluation update_this_region(const TableView& tables, UpdateTableRequest reques
 // The body of the same request with `this_region_only`. REQUIRES: `body` is an object with members.
 std::string for_this_region(std::string body);
 
-class UpdateTable final : public TableOperation {
- public:
-  std::string_view name() const override { return "UpdateTable"; }
-  const Shape& input() const override;
-  bool writes() const override { return true; }
-  Evaluation evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
-
- protected:
-  Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
-};
-
-extern const UpdateTable kUpdateTable;
+extern const RecordOperation kUpdateTable;
 
 }  // namespace stator::api

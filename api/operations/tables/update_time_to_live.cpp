@@ -35,13 +35,7 @@ Result<void> check_change(const model::TimeToLive& now, const UpdateTimeToLiveRe
   return {};
 }
 
-}  // namespace
-
-constinit const UpdateTimeToLive kUpdateTimeToLive;
-
-const Shape& UpdateTimeToLive::input() const { return kInput; }
-
-Result<std::shared_ptr<Request>> UpdateTimeToLive::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_update_time_to_live(const json::Value& body) {
   auto request = std::make_shared<UpdateTimeToLiveRequest>();
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
   const auto specification = json::member(body, "TimeToLiveSpecification");
@@ -51,7 +45,7 @@ Result<std::shared_ptr<Request>> UpdateTimeToLive::read(const json::Value& body)
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation UpdateTimeToLive::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
+Evaluation evaluate_update_time_to_live(const TableView& tables, const Request& request, model::Stamp stamp) {
   const auto& update = static_cast<const UpdateTimeToLiveRequest&>(request);
   const model::Table* table = find_table(tables, request);
   if (table == nullptr) return table_not_found(request.table_name).error;
@@ -68,11 +62,16 @@ Evaluation UpdateTimeToLive::evaluate(const TableView& tables, const Request& re
   return effects;
 }
 
-void UpdateTimeToLive::write_answer(const Request& request, const Answer&, json::Writer& out) const {
+void write_update_time_to_live_response(const Request& request, const Answer&, json::Writer& out) {
   const auto& update = static_cast<const UpdateTimeToLiveRequest&>(request);
   out.begin_object().key("TimeToLiveSpecification").begin_object();
   out.key("Enabled").boolean(update.enabled).key("AttributeName").string(update.attribute);
   out.end_object().end_object();
 }
+
+}  // namespace
+
+constinit const RecordOperation kUpdateTimeToLive("UpdateTimeToLive", kInput, true, read_update_time_to_live,
+                                                  evaluate_update_time_to_live, write_update_time_to_live_response);
 
 }  // namespace stator::api

@@ -2,7 +2,7 @@
 // expired. Source: API_UpdateTimeToLive. Pure.
 #pragma once
 
-#include "api/operation.h"
+#include "api/operations/shared/record_operation.h"
 
 namespace stator::api {
 
@@ -11,18 +11,6 @@ struct UpdateTimeToLiveRequest : Request {
   std::string attribute;
 };
 
-class UpdateTimeToLive final : public TableOperation {
- public:
-  std::string_view name() const override { return "UpdateTimeToLive"; }
-  const Shape& input() const override;
-  bool writes() const override { return true; }
-  Evaluation evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
-
- protected:
-  Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
-};
-
-extern const UpdateTimeToLive kUpdateTimeToLive;
+extern const RecordOperation kUpdateTimeToLive;
 
 }  // namespace stator::api
