@@ -9,38 +9,6 @@
 
 namespace stator::storage {
 
-std::string_view error_code_name(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::kIo:
-      return "io";
-    case ErrorCode::kNoSpace:
-      return "no_space";
-    case ErrorCode::kPermission:
-      return "permission";
-    case ErrorCode::kLocked:
-      return "locked";
-    case ErrorCode::kFormat:
-      return "format";
-    case ErrorCode::kCorruption:
-      return "corruption";
-    case ErrorCode::kLogDamaged:
-      return "log_damaged";
-    case ErrorCode::kHandleFailed:
-      return "handle_failed";
-    case ErrorCode::kCompacted:
-      return "compacted";
-    case ErrorCode::kNotFound:
-      return "not_found";
-    case ErrorCode::kClosed:
-      return "closed";
-    case ErrorCode::kRemoved:
-      return "removed";
-    case ErrorCode::kRejected:
-      return "rejected";
-  }
-  return "unknown";
-}
-
 ErrorCode code_of(const leveldb::Status& status) {
   const std::string text = status.ToString();
   const auto mentions = [&text](const char* words) { return text.find(words) != std::string::npos; };

@@ -26,7 +26,6 @@ enum class ErrorCode : uint8_t {
   kRemoved,       // the replica was removed here, and its id never comes back
   kRejected,      // an object store will never accept this request: a name that is too long, an object in cold storage
 };
-std::string_view error_code_name(ErrorCode code);
 
 struct Error {
   ErrorCode code = ErrorCode::kIo;

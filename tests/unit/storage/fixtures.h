@@ -96,6 +96,38 @@ inline void run_log_background(Store& store) {
   if (Engine* database = store.log().database()) database->env().run_background();
 }
 
+inline std::string_view error_code_name(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kIo:
+      return "io";
+    case ErrorCode::kNoSpace:
+      return "no_space";
+    case ErrorCode::kPermission:
+      return "permission";
+    case ErrorCode::kLocked:
+      return "locked";
+    case ErrorCode::kFormat:
+      return "format";
+    case ErrorCode::kCorruption:
+      return "corruption";
+    case ErrorCode::kLogDamaged:
+      return "log_damaged";
+    case ErrorCode::kHandleFailed:
+      return "handle_failed";
+    case ErrorCode::kCompacted:
+      return "compacted";
+    case ErrorCode::kNotFound:
+      return "not_found";
+    case ErrorCode::kClosed:
+      return "closed";
+    case ErrorCode::kRemoved:
+      return "removed";
+    case ErrorCode::kRejected:
+      return "rejected";
+  }
+  return "unknown";
+}
+
 template <class T>
 std::string why(const Result<T>& result) {
   return result ? "ok" : std::string(error_code_name(result.error().code)) + ": " + result.error().text();
