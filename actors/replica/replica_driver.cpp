@@ -359,8 +359,8 @@ void ReplicaDriver::handle(Step& step, uint64_t now) {
   if (violation != raft::Violation::kNone) [[unlikely]] {
     static monitoring::LogLimiter limiter;
     limiter.log_error("a message is dropped, because a replica {} partition={} replica={} leader={} term={}",
-              raft::describe_violation(violation), address_.partition.value, from.value, replica_->leader().value,
-              replica_->node().term());
+                      raft::describe_violation(violation), address_.partition.value, from.value, replica_->leader().value,
+                      replica_->node().term());
   }
   if (from != replica_->leader()) return;
   if (acknowledged > replica_->node().last_index()) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -67,6 +68,27 @@ struct Operand {
 };
 
 enum class Comparator : uint8_t { kEqual, kNotEqual, kLess, kLessOrEqual, kGreater, kGreaterOrEqual };
+
+// The lexers of expressions and of PartiQL give these tokens the same names.
+template <class TokenKind>
+std::optional<Comparator> comparator_of(TokenKind kind) {
+  switch (kind) {
+    case TokenKind::kEqual:
+      return Comparator::kEqual;
+    case TokenKind::kNotEqual:
+      return Comparator::kNotEqual;
+    case TokenKind::kLess:
+      return Comparator::kLess;
+    case TokenKind::kLessOrEqual:
+      return Comparator::kLessOrEqual;
+    case TokenKind::kGreater:
+      return Comparator::kGreater;
+    case TokenKind::kGreaterOrEqual:
+      return Comparator::kGreaterOrEqual;
+    default:
+      return std::nullopt;
+  }
+}
 
 struct ConditionNode {
   enum class Kind : uint8_t {

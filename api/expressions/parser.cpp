@@ -45,25 +45,6 @@ Function function_named(std::string_view name) {
   return Function::kUnknown;
 }
 
-std::optional<Comparator> comparator_of(TokenKind kind) {
-  switch (kind) {
-    case TokenKind::kEqual:
-      return Comparator::kEqual;
-    case TokenKind::kNotEqual:
-      return Comparator::kNotEqual;
-    case TokenKind::kLess:
-      return Comparator::kLess;
-    case TokenKind::kLessOrEqual:
-      return Comparator::kLessOrEqual;
-    case TokenKind::kGreater:
-      return Comparator::kGreater;
-    case TokenKind::kGreaterOrEqual:
-      return Comparator::kGreaterOrEqual;
-    default:
-      return std::nullopt;
-  }
-}
-
 // What may follow the first operand of a condition.
 bool continues_operand(TokenKind kind) {
   return comparator_of(kind) || kind == TokenKind::kBetween || kind == TokenKind::kIn;

@@ -12,6 +12,7 @@ namespace stator::partiql {
 namespace {
 
 using expressions::Comparator;
+using expressions::comparator_of;
 using expressions::ConditionNode;
 using expressions::Function;
 using expressions::FunctionOperand;
@@ -32,25 +33,6 @@ ConditionNode join(ConditionNode::Kind kind, ConditionNode left, ConditionNode r
   node.children.push_back(std::move(left));
   node.children.push_back(std::move(right));
   return node;
-}
-
-std::optional<Comparator> comparator_of(TokenKind kind) {
-  switch (kind) {
-    case TokenKind::kEqual:
-      return Comparator::kEqual;
-    case TokenKind::kNotEqual:
-      return Comparator::kNotEqual;
-    case TokenKind::kLess:
-      return Comparator::kLess;
-    case TokenKind::kLessOrEqual:
-      return Comparator::kLessOrEqual;
-    case TokenKind::kGreater:
-      return Comparator::kGreater;
-    case TokenKind::kGreaterOrEqual:
-      return Comparator::kGreaterOrEqual;
-    default:
-      return std::nullopt;
-  }
 }
 
 }  // namespace
