@@ -178,11 +178,11 @@ def cluster(binary: pathlib.Path, count: int, cores: int, flags: Sequence[str]) 
         os.sched_setaffinity(0, everywhere)
 
 
-def measure(binary: pathlib.Path, count: int, scenario: str, chosen: argparse.Namespace) -> Raw:
+def measure(binary: pathlib.Path, count: int, cores: int, scenario: str, chosen: argparse.Namespace) -> Raw:
     measured = {}
     with shared.scratch_folder() as folder:
         flags = ["--memory=2GB", f"--archive={folder / 'archive'}", *chosen.flags]
-        with cluster(binary, count, chosen.cores, flags) as nodes:
+        with cluster(binary, count, cores, flags) as nodes:
             events = Events(nodes, chosen.items, work.write_noise(folder, 1).read_text())
             with open_loop.running([place.port for place in nodes.places[: STOPPED_NODE - 1]], clients_of(scenario)) as calls:
                 start = time.monotonic() + PAUSE_S
@@ -203,7 +203,7 @@ def measure(binary: pathlib.Path, count: int, scenario: str, chosen: argparse.Na
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], allow_abbrev=False)
     parser.add_argument("--nodes", type=options.some_of(["1", "3"]), default=["1", "3"], metavar="N,...", help="with a run for each [1,3]")
-    parser.add_argument("--cores", type=options.at_least(1), default=2, metavar="N", help="the --cores of each of three nodes [2]")
+    parser.add_argument("--cores", type=options.numbers, default=[2], metavar="N,...", help="of each of three nodes, with a run for each [2]")
     parser.add_argument("--items", type=options.at_least(1000), default=ITEMS_MIN, help=f"items of 1 KB that the jobs move [{ITEMS_MIN}]")
     parser.add_argument("--baseline", type=pathlib.Path, metavar="PATH", help="another build to measure; it is not published")
     for flag, known in (("--events", list(EVENTS)), ("--scenarios", list(SCENARIOS))):
@@ -223,14 +223,19 @@ def parse() -> argparse.Namespace:
 def main() -> None:
     chosen = parse()
     binaries = {"stator": chosen.binary} | ({"baseline": chosen.baseline.resolve()} if chosen.baseline else {})
-    servers: Raw = {name: {count: {} for count in chosen.nodes} for name in binaries}
+    runs = {  # A single node always gets one core, so it has one run.
+        count if count == "1" or len(chosen.cores) == 1 else f"{count} x {cores}-core": (int(count), cores)
+        for count in chosen.nodes
+        for cores in chosen.cores
+    }
+    servers: Raw = {name: {label: {} for label in runs} for name in binaries}
     seconds = dict.fromkeys(binaries, 0.0)
-    for count in chosen.nodes:
+    for label, (count, cores) in runs.items():
         for scenario in chosen.scenarios:
             for name, binary in binaries.items():
-                say(f"{name}, --nodes {count}, {scenario}")
+                say(f"{name}, {label} nodes, {scenario}")
                 began = time.monotonic()
-                servers[name][count][scenario] = measure(binary, int(count), scenario, chosen)
+                servers[name][label][scenario] = measure(binary, count, cores, scenario, chosen)
                 seconds[name] += time.monotonic() - began
     raw = {"command": options.command("bench/background.py"), "rounds": 1, "seconds": round(seconds["stator"]), "items": chosen.items}
     publish.report("background", raw | {"events": chosen.events, "scenarios": chosen.scenarios, "servers": servers}, chosen)
