@@ -203,7 +203,7 @@ def measure(binary: pathlib.Path, count: int, cores: int, scenario: str, chosen:
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], allow_abbrev=False)
     parser.add_argument("--nodes", type=options.some_of(["1", "3"]), default=["1", "3"], metavar="N,...", help="with a run for each [1,3]")
-    parser.add_argument("--cores", type=options.numbers, default=[2], metavar="N,...", help="of each of three nodes, with a run for each [2]")
+    parser.add_argument("--cores", type=options.numbers, default=[2], metavar="N,...", help="of three nodes, with a run for each [2]")
     parser.add_argument("--items", type=options.at_least(1000), default=ITEMS_MIN, help=f"items of 1 KB that the jobs move [{ITEMS_MIN}]")
     parser.add_argument("--baseline", type=pathlib.Path, metavar="PATH", help="another build to measure; it is not published")
     for flag, known in (("--events", list(EVENTS)), ("--scenarios", list(SCENARIOS))):
