@@ -8,7 +8,6 @@ from source_tree import LAYERS, code, text
 EXCEPTIONS = {
     "api/foreign_error.cpp": "older nodes, and servers that are called over HTTP",
     "cli/sql/sql_hints.cpp": "the server that the shell calls over HTTP; it only chooses a hint",
-    "cli/cluster/status/cluster_problems.cpp": "calls of admin ports; it only cuts off advice that does not apply",
     "cli/options/command_help.cpp": "CLI11, whose messages it rewrites",
     "consumers/delivery.cpp": "libcurl, from whose messages it removes a webhook's address",
     "consumers/lambda_event.cpp": "Lambda's emulators",
