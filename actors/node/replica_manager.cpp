@@ -414,8 +414,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   const bool reluctant = view_.is_reluctant();
   if (view_.alone() || (never_led && partition.first_leader == place.id && !reluctant)) mailbox->push(Campaign{});
   if (reluctant) mailbox->push(BeReluctant{true});
-  LeaderDuties duties{[&led = view_.led, port] { led.add(port); }, [&led = view_.led, id] { led.remove(id); }};
-  spawn_partition_actor(parts_.system, mailbox, std::move(driver), turn_queue_, std::move(duties));
+  spawn_partition_actor(parts_.system, mailbox, std::move(driver), turn_queue_, [&led = view_.led, port] { return led.add(port); });
   if (*outdated) reconcile(nullptr);
 }
 

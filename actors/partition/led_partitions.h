@@ -13,11 +13,11 @@ namespace stator::actors {
 
 class LedPartitions {
  public:
-  void add(const std::shared_ptr<PartitionPort>& port) {
-    ports_.update([&](auto& ports) { ports.insert_or_assign(port->partition(), port); });
-  }
-  void remove(model::PartitionId partition) {
-    ports_.update([&](auto& ports) { ports.erase(partition); });
+  // The replica is listed until the result is destroyed.
+  [[nodiscard]] std::shared_ptr<void> add(const std::shared_ptr<PartitionPort>& port) {
+    const model::PartitionId id = port->partition();
+    ports_.update([&](auto& ports) { ports.insert_or_assign(id, port); });
+    return {this, [id](LedPartitions* led) { led->ports_.update([id](auto& ports) { ports.erase(id); }); }};
   }
   // Those that serve: they have applied all that earlier leaders committed.
   std::vector<std::shared_ptr<PartitionPort>> serving() const {

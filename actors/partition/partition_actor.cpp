@@ -1,7 +1,6 @@
 // The leader and follower behaviours of a partition actor.
 #include "actors/partition/partition_actor.h"
 
-#include <optional>
 #include <utility>
 
 #include "actors/replica/turns.h"
@@ -12,31 +11,19 @@
 namespace stator::actors {
 namespace {
 
-// Exists while the replica leads.
-class LeaderTerm {
- public:
-  explicit LeaderTerm(const LeaderDuties& duties) : duties_(duties) { duties_.begin(); }
-  ~LeaderTerm() { duties_.end(); }
-  LeaderTerm(const LeaderTerm&) = delete;
-  LeaderTerm& operator=(const LeaderTerm&) = delete;
-
- private:
-  const LeaderDuties& duties_;
-};
-
 struct PartitionActorState {
   PartitionActorState() = default;
   PartitionActorState(const PartitionActorState&) = delete;
   PartitionActorState& operator=(const PartitionActorState&) = delete;
   ~PartitionActorState() {
     term.reset();  // before a successor of the replica can open
-    if (turns) turns->end();
+    if (turns) turns->close();
   }
 
   static inline const char* name = "partition";
   std::shared_ptr<Turns> turns;
-  LeaderDuties duties;
-  std::optional<LeaderTerm> term;
+  BeginTerm begin_term;
+  std::shared_ptr<void> term;  // null unless it is in the leader behaviour
 };
 
 using PartitionSelf = PartitionProtocol::stateful_pointer<PartitionActorState>;
@@ -48,7 +35,7 @@ PartitionProtocol::behavior_type follower_behavior(PartitionSelf self) {
       [self](message::Drain) { self->state.turns->run_on_actor(); },
       [self](message::BecameLeader) {
         const os::RunningJob running(actor_workers());
-        self->state.term.emplace(self->state.duties);
+        if (self->state.begin_term) self->state.term = self->state.begin_term();
         self->become(leader_behavior(self));
       },
       [](message::SteppedDown) { STATOR_ASSERT(false, "only a leader steps down"); },
@@ -81,31 +68,20 @@ class PartitionActorHandle final : public TurnsActor {
   const PartitionProtocol actor_;
 };
 
-// What the mailbox wakes: Turns decides whether the actor or another thread drains it.
-class TurnsWaker final : public Waker {
- public:
-  explicit TurnsWaker(std::shared_ptr<Turns> turns) : turns_(std::move(turns)) {}
-  void wake() override { turns_->wake(); }
-  void end() override { turns_->end_actor(); }
-
- private:
-  const std::shared_ptr<Turns> turns_;
-};
-
 PartitionProtocol::behavior_type start_as_follower(PartitionSelf self, const std::shared_ptr<Turns>& turns,
-                                                   const LeaderDuties& duties) {
+                                                   const BeginTerm& begin_term) {
   self->state.turns = turns;
-  self->state.duties = duties;
+  self->state.begin_term = begin_term;
   return follower_behavior(self);
 }
 
 }  // namespace
 
 void spawn_partition_actor(caf::actor_system& system, std::shared_ptr<ReplicaMailbox> mailbox,
-                           std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue, LeaderDuties duties) {
+                           std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue, BeginTerm begin_term) {
   auto turns = std::make_shared<Turns>(std::move(driver), std::move(queue));
-  turns->belongs_to(std::make_unique<PartitionActorHandle>(system.spawn(start_as_follower, turns, std::move(duties))));
-  mailbox->attach(std::make_unique<TurnsWaker>(std::move(turns)));
+  turns->belongs_to(std::make_unique<PartitionActorHandle>(system.spawn(start_as_follower, turns, std::move(begin_term))));
+  mailbox->attach(std::move(turns));
 }
 
 }  // namespace stator::actors

@@ -17,14 +17,11 @@
 
 namespace stator::actors {
 
-// Called in turn on the actor's thread, shortly after the role has changed. `end` is also called if a leader's actor exits.
-struct LeaderDuties {
-  std::function<void()> begin = [] {};
-  std::function<void()> end = [] {};
-};
+// Called on the actor's thread when it enters the leader behaviour. The result is destroyed when it steps down or exits.
+using BeginTerm = std::function<std::shared_ptr<void>()>;
 
 // Spawns the actor and attaches it to the mailbox. The driver ends with the actor.
 void spawn_partition_actor(caf::actor_system& system, std::shared_ptr<ReplicaMailbox> mailbox,
-                           std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue, LeaderDuties duties = {});
+                           std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue, BeginTerm begin_term = {});
 
 }  // namespace stator::actors

@@ -61,7 +61,7 @@ void Turns::run() {
   }
 }
 
-void Turns::end() {
+void Turns::close() {
   queue_->remove(*this);
   std::unique_ptr<ReplicaDriver> driver;
   {

@@ -20,7 +20,7 @@ class TurnsActor : public Waker {
   virtual void role_changed(bool leads) = 0;
 };
 
-class Turns : public std::enable_shared_from_this<Turns> {
+class Turns final : public Waker, public std::enable_shared_from_this<Turns> {
  public:
   Turns(std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue)
       : queue_(std::move(queue)), driver_(std::move(driver)) {}
@@ -30,14 +30,15 @@ class Turns : public std::enable_shared_from_this<Turns> {
 
   // There is something in the mailbox. A thread that is running a turn of this replica takes another one. Otherwise the replica
   // joins this thread's pass or WakeBatch, or the queue.
-  void wake();
+  void wake() override;
+  // Asks the actor to exit, which then calls close().
+  void end() override { actor_->end(); }
   // Takes a few turns, and schedules the rest. Returns at once if another thread is running them.
   void run();
   void run_on_actor() { queue_->run_on_actor(*this); }
 
-  void end_actor() { actor_->end(); }
   // The driver ends, after the turn that is run now.
-  void end();
+  void close();
 
  private:
   friend class TurnQueue;
@@ -50,7 +51,7 @@ class Turns : public std::enable_shared_from_this<Turns> {
   uint32_t actor_calls_ = 0;        // by the queue's mutex: wake-ups that the actor has not finished
   bool ended_ = false;              // likewise
   std::atomic<uint32_t> asked_{0};  // not 0: a thread runs turns; it goes on where this rose meanwhile
-  os::Mutex mutex_;                 // held over a turn: only end() waits for it
+  os::Mutex mutex_;                 // held over a turn: only close() waits for it
   std::unique_ptr<ReplicaDriver> driver_ GUARDED_BY(mutex_);
   bool leads_ GUARDED_BY(mutex_) = false;             // as the actor was told
   int64_t long_until_ms_ GUARDED_BY(mutex_) = 0;      // until then, on the steady clock, its turns count as long

@@ -42,7 +42,7 @@ class Mailbox {
   void take(std::vector<Input>& taken) { inbox_.take(taken); }
 
   // The actor is there: from now on pushes wake it, and what waits already does. Where it was closed meanwhile, the actor ends.
-  void attach(std::unique_ptr<Waker> actor) {
+  void attach(std::shared_ptr<Waker> actor) {
     {
       std::lock_guard lock(mutex_);
       if (closed_) return actor->end();
@@ -64,7 +64,7 @@ class Mailbox {
   const Refuse refuse_;
   Inbox<Input> inbox_;
   std::mutex mutex_;
-  std::unique_ptr<Waker> actor_;  // by mutex_; empty before attach() and after close()
+  std::shared_ptr<Waker> actor_;  // by mutex_; empty before attach() and after close()
   bool closed_ = false;         // by mutex_
 };
 

@@ -110,7 +110,7 @@ class CountedReplica final : public MessageSender {
   }
   ~CountedReplica() override {
     store_.stop();
-    turns_->end();
+    turns_->close();
   }
 
   void send(model::PartitionId /*partition*/, uint32_t /*range_epoch*/, std::vector<raft::Message> messages) override {
@@ -282,7 +282,7 @@ TEST_F(Passes, TheResponsesAfterOneSyncShareAFrame) {
 
 TEST_F(Passes, AnotherActorStandsInForOneThatEnds) {
   for (const auto& mailbox : mailboxes) mailbox->push(Campaign{});
-  turns[0]->end();
+  turns[0]->close();
   run_actor(1);
   EXPECT_EQ(frames, std::vector<size_t>{1});
 }
