@@ -105,10 +105,7 @@ class ReplicaManager::MetadataOwner final : public ReplicaOwner {
   void on(const cluster::Replica& /*replica*/, const event::Failed& failed) {
     parts_.health.fail("the metadata group failed: " + failed.why);
   }
-  // Group 0 has no range, nobody reads its rows directly, and it closes only with the node.
-  void on(const cluster::Replica& /*replica*/, const event::Split& /*split*/) {}
-  void on(const cluster::Replica& /*replica*/, const event::Installed& /*installed*/) {}
-  void on(const cluster::Replica& /*replica*/, const event::Closed& /*closed*/) {}
+  void on(const cluster::Replica& /*replica*/, const event::Closed& /*closed*/) {}  // only with the node
 
   ReplicaManager& manager_;
   const Parts& parts_ = manager_.parts_;
@@ -141,7 +138,10 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
     if (view_.alone()) parts_.router.leaders_changed({port_->partition()});  // calls may wait for a new half
   }
   void on(const cluster::Replica& /*replica*/, event::StateChanged /*changed*/) {}  // requests must wait for Applied
-  void on(const cluster::Replica& replica, event::Applied /*applied*/) {
+  void on(const cluster::Replica& replica, const event::Applied& applied) {
+    // The range and the space change before the index lets a read through that depends on them.
+    for (const NewRange& split : applied.splits) follow_split(replica, split);
+    if (applied.installed) follow_snapshot(*applied.installed);
     const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
     publish_table(replica);
     port_->held()->lock_filter.store(machine.locks().filter(), std::memory_order_release);
@@ -149,25 +149,6 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
     if (changes_shown_ != before && replica.serving())
       parts_.metrics.stream_records_written_total.Increment(static_cast<double>(changes_shown_ - before));
     port_->publish_applied(replica.applied_index(), replica.applied_state());
-  }
-  void on(const cluster::Replica& replica, const event::Split& split) {
-    port_->held()->set(split.range, split.epoch);
-    port_->split_wish().forget();
-    if (replica.leads()) view_.monitor.count_split();
-    spdlog::info("partition {} has split: range epoch {}", port_->partition().value, split.epoch);
-    if (view_.alone()) {
-      manager_.record_local_split(*port_);
-    } else if (replica.serving()) {
-      announce(replica);
-    }
-    manager_.reconcile(nullptr);  // the new half may be waiting
-    manager_.delete_orphaned_halves(port_->partition());
-  }
-  void on(const cluster::Replica& /*replica*/, const event::Installed& installed) {
-    port_->publish_space(installed.state.space);
-    if (port_->held()->epoch() == installed.state.applied.range_epoch) return;
-    port_->held()->set(installed.state.applied.range, installed.state.applied.range_epoch);
-    manager_.reconcile(nullptr);  // what was split off meanwhile may open
   }
   void on(const cluster::Replica& replica, const event::TurnEnded& turn) {
     if (view_.alone()) return;
@@ -194,6 +175,25 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
     if (port_->is_dropped()) manager_.partition_closed(closed.state);
   }
 
+  void follow_split(const cluster::Replica& replica, const NewRange& split) const {
+    port_->held()->set(split.range, split.epoch);
+    port_->split_wish().forget();
+    if (replica.leads()) view_.monitor.count_split();
+    spdlog::info("partition {} has split: range epoch {}", port_->partition().value, split.epoch);
+    if (view_.alone()) {
+      manager_.record_local_split(*port_);
+    } else if (replica.serving()) {
+      announce(replica);
+    }
+    manager_.reconcile(nullptr);  // the new half may be waiting
+    manager_.delete_orphaned_halves(port_->partition());
+  }
+  void follow_snapshot(const storage::PartitionState& state) const {
+    port_->publish_space(state.space);
+    if (port_->held()->epoch() == state.applied.range_epoch) return;
+    port_->held()->set(state.applied.range, state.applied.range_epoch);
+    manager_.reconcile(nullptr);  // what was split off meanwhile may open
+  }
   void publish_table(const cluster::Replica& replica) const {
     const model::Table* table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
     if (table && table->deleted != model::Stamp{}) port_->held()->deleted = true;

@@ -178,8 +178,7 @@ ReplicaSnapshots::Hooks ReplicaDriver::snapshot_hooks() {
     old_changes_ = storage::changes_of(state_);
     state_ = state;
     new_ranges_.clear();
-    tell(event::Installed{state_});
-    tell(event::Applied{});
+    tell(event::Applied{.installed = &state_});
   };
   hooks.installed = [this](uint64_t id) {
     submitted_id_ = id;
@@ -317,11 +316,9 @@ void ReplicaDriver::handle(Applied& applied, uint64_t now) {
   applied_ = applied.index;
   replica_->applied(applied.index, now);
   snapshots_.applied();
-  // Before any read is let through that is to see the split.
-  for (; !new_ranges_.empty() && new_ranges_.front().index <= applied.index; new_ranges_.pop_front()) {
-    tell(event::Split{new_ranges_.front().range, new_ranges_.front().epoch});
-  }
-  tell(event::Applied{});
+  const auto later = std::ranges::upper_bound(new_ranges_, applied.index, {}, &NewRange::index);
+  tell(event::Applied{.splits = {new_ranges_.begin(), later}});
+  new_ranges_.erase(new_ranges_.begin(), later);
   if (LeaderRole* role = leader_role()) role->observe(state_.space);
 }
 

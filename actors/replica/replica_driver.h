@@ -8,6 +8,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <span>
 #include <string>
 #include <unordered_map>
 #include <variant>
@@ -86,6 +87,13 @@ inline std::optional<ReplicationLag> replication_lag(const cluster::Replica& lea
   return lag;
 }
 
+// What a partition holds after the split at `index`.
+struct NewRange {
+  raft::Index index = 0;
+  model::KeyRange range;
+  uint32_t epoch = 0;
+};
+
 // What a replica tells its owner. The references are valid during the call only.
 namespace event {
 // Comes before any message of the new term is sent.
@@ -97,15 +105,9 @@ struct ServingChanged {};
 // The state machine publishes something new. Comes before the Applied that includes it.
 struct StateChanged {};
 // Rows are in items/. Comes before the reads and responses that depend on them.
-struct Applied {};
-// The rows in items/ are those of a smaller range. Comes before the Applied that includes the split.
-struct Split {
-  const model::KeyRange& range;
-  uint32_t epoch = 0;
-};
-// A snapshot has replaced the rows, which are in another space now. Applied follows.
-struct Installed {
-  const storage::PartitionState& state;
+struct Applied {
+  std::span<const NewRange> splits = {};               // among the entries, in their order
+  const storage::PartitionState* installed = nullptr;  // if a snapshot has replaced the rows, which are in another space now
 };
 // Only this event tells that the replica no longer serves alone, as when a second voter has joined.
 struct TurnEnded {
@@ -120,8 +122,8 @@ struct Closed {
   const storage::PartitionState& state;
 };
 }  // namespace event
-using ReplicaEvent = std::variant<event::RoleChanged, event::ServingChanged, event::StateChanged, event::Applied, event::Split,
-                                  event::Installed, event::TurnEnded, event::Failed, event::Closed>;
+using ReplicaEvent = std::variant<event::RoleChanged, event::ServingChanged, event::StateChanged, event::Applied, event::TurnEnded,
+                                  event::Failed, event::Closed>;
 
 // All calls come from the thread that runs the replica's turn, one at a time.
 class ReplicaOwner {
@@ -241,12 +243,7 @@ class ReplicaDriver {
   storage::ChangesId old_changes_;  // of before the install under way
   raft::Index items_synced_ = 0;
   raft::Index applied_ = 0;  // as the replica was told
-  struct NewRange {
-    raft::Index index = 0;
-    model::KeyRange range;
-    uint32_t epoch = 0;
-  };
-  std::deque<NewRange> new_ranges_;  // of splits that are being applied
+  std::vector<NewRange> new_ranges_;  // of splits that are being applied
   ReplicaContact contact_;
   std::optional<Leading> leading_;  // empty unless the replica leads
   bool failed_ = false;

@@ -71,12 +71,13 @@ class Site final : public MessageSender {
     space_ = opened->state.space;
     auto owner = std::make_unique<TestOwner>([this](const cluster::Replica& replica, const ReplicaEvent& told) {
       if (std::holds_alternative<event::ServingChanged>(told)) serving = replica.serving();
-      if (std::holds_alternative<event::Applied>(told)) applied = replica.applied_index();
       if (const auto* failed = std::get_if<event::Failed>(&told)) ADD_FAILURE() << failed->why;
-      if (const auto* installed = std::get_if<event::Installed>(&told)) {
-        space_ = installed->state.space;
+      const auto* rows = std::get_if<event::Applied>(&told);
+      if (rows && rows->installed) {
+        space_ = rows->installed->space;
         ++installs;
       }
+      if (rows) applied = replica.applied_index();
     });
     mailbox->push(Configure{cluster::test_table()});
     if (first) mailbox->push(Campaign{});
