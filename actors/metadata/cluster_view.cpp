@@ -69,11 +69,13 @@ bool ClusterView::all_peers_have(uint64_t feature) const {
 }
 
 bool ClusterView::fully_replicated() const {
-  if (!state() || (metadata.serving && !metadata.complete)) return false;
-  return std::ranges::all_of(replicas.all(), [](const HeldReplicas::Held& held) {
-    const auto leader = held.port ? held.port->leader_status() : nullptr;
-    return held.port && (!leader || leader->lag.complete);
-  });
+  const auto is_complete = [](const ReplicaPort& port) {
+    const auto leader = port.leader_status();
+    return !leader || leader->is_complete;
+  };
+  if (!state() || (metadata.is_serving() && !is_complete(metadata))) return false;
+  return std::ranges::all_of(replicas.all(),
+                             [&](const HeldReplicas::Held& held) { return held.port && is_complete(*held.port); });
 }
 
 cluster::Member ClusterView::self_member() const {
@@ -131,8 +133,8 @@ void ClusterView::ask_for_barrier(MetadataBarrier::Asked asked) {
   const model::NodeId leader = metadata_leader();
   if (!leader || !metadata.started) return asked(std::nullopt);
   if (leader == self()) {
-    return metadata.mailbox->push(ReadCall{[this, asked = std::move(asked)](const api::Error* error) {
-      asked(error != nullptr ? std::nullopt : std::optional(metadata.applied.load()));
+    return metadata.mailbox()->push(ReadCall{[this, asked = std::move(asked)](const api::Error* error) {
+      asked(error != nullptr ? std::nullopt : std::optional(metadata.applied()));
     }});
   }
   link()->call(leader, static_cast<uint16_t>(cluster::FrameKind::kBarrier), {}, kBarrierCallTimeout,

@@ -88,13 +88,13 @@ LeaderTransfers plan_successors(const ClusterView& view, const GraphHandover& gr
     if (best.node) transfers.push_back({here, best.id, best.node});
     ++turn;
   }
-  if (!view.metadata.serving) return transfers;
+  if (!view.metadata.is_serving()) return transfers;
   const raft::Membership voters = view.leaders.metadata_members();
   model::NodeId best;
   for (const auto& [node, record] : state->nodes) {
     if (beats(node, best) && raft::is_voter(voters, record.metadata_replica)) best = node;
   }
-  if (best) transfers.push_back({{{}, nullptr, view.metadata.mailbox}, state->find(best)->metadata_replica, best});
+  if (best) transfers.push_back({{{}, nullptr, view.metadata.mailbox()}, state->find(best)->metadata_replica, best});
   return transfers;
 }
 
@@ -120,7 +120,7 @@ LeaderTransfers plan_successors_for_stop(const ClusterView& view, GraphHandover&
 }
 
 void announce_reluctance(const ClusterView& view, bool reluctant) {
-  view.metadata.mailbox->push(BeReluctant{reluctant});
+  view.metadata.mailbox()->push(BeReluctant{reluctant});
   for (const HeldReplicas::Held& held : view.replicas.all()) held.mailbox->push(BeReluctant{reluctant});
 }
 
@@ -143,9 +143,9 @@ void wake_without_leader(const ClusterView& view) {
   if (!state) return;
   const MetadataGroup& metadata = view.metadata;
   const bool metadata_is_led = std::any_of(state->nodes.begin(), state->nodes.end(), [&](const auto& node) {
-    return node.second.metadata_replica.value == metadata.leader && view.is_up(node.first);
+    return node.second.metadata_replica.value == metadata.leader() && view.is_up(node.first);
   });
-  if (!metadata.awake && !metadata_is_led) metadata.mailbox->push(PeerLost{model::ReplicaId(metadata.leader)});
+  if (!metadata.is_awake() && !metadata_is_led) metadata.mailbox()->push(PeerLost{model::ReplicaId(metadata.leader())});
   for (const HeldReplicas::Held& here : view.replicas.all()) {
     if (!here.port || here.port->is_awake()) continue;
     const auto partition = state->partitions.find(here.partition);
@@ -205,13 +205,13 @@ void hand_over_leaderships(ClusterView& view, GraphHandover& graphs) {
   for (const HeldReplicas::Held& held : view.replicas.all()) {
     if (held.serving()) led.push_back(held.port);
   }
-  uint64_t metadata_replica = view.metadata.serving ? view.metadata.leader.load() : 0;  // 0: group 0 is not led here
+  uint64_t metadata_replica = view.metadata.is_serving() ? view.metadata.leader() : 0;  // 0: group 0 is not led here
   start_transfers(transfers);
   // A leader stops serving when it begins a transfer, but has to stay until its successor is elected.
   const auto deadline = std::chrono::steady_clock::now() + kHandOverTimeout;
   while (true) {
     std::erase_if(led, [](const auto& port) { return !port->leads(); });
-    if (view.metadata.leader != metadata_replica) metadata_replica = 0;
+    if (view.metadata.leader() != metadata_replica) metadata_replica = 0;
     if ((led.empty() && metadata_replica == 0) || std::chrono::steady_clock::now() >= deadline) break;
     std::this_thread::sleep_for(kHandOverPoll);
   }

@@ -54,7 +54,7 @@ void replace_damaged_replicas(const ClusterView& view, const cluster::ClusterSta
 // Why the node cannot register yet. Empty: it can.
 std::string why_join_waits(const ClusterView& view, const cluster::Member& asker, bool approved) {
   const ClusterView::StatePtr state = view.state();
-  if (!state || !state->bootstrapped() || !view.metadata.serving) return kNoMetadataLeader;
+  if (!state || !state->bootstrapped() || !view.metadata.is_serving()) return kNoMetadataLeader;
   const cluster::NodeRecord* owner = state->find(asker.id);
   if (owner == nullptr || owner->incarnation == asker.incarnation) return {};
   cluster::Sight sight = observe_folders(view, *state);
@@ -92,7 +92,7 @@ model::Result<cluster::RegisterNode, cluster::AdministerReply> approve_claim(con
     return model::Failure(cluster::AdministerReply{state, std::move(why), 0});
   };
   const ClusterView::StatePtr state = view.state();
-  if (!state || !view.metadata.serving) return failure(kAgain, kNoMetadataLeader);
+  if (!state || !view.metadata.is_serving()) return failure(kAgain, kNoMetadataLeader);
   if (!state->find(node)) return failure(kRefused, node_label(node) + " is not in the cluster");
   const std::vector<cluster::JoinRequest> claims = view.metadata.claims.on(node);
   if (claims.empty())
@@ -286,7 +286,7 @@ void answer_administer(const ClusterView& view, const SplitCoordinator& splits, 
     command = cluster::DecommissionNode{request->node, Phase::kCancel};
   if (request->verb == cluster::AdministerVerb::kCondemn) {
     const ClusterView::StatePtr state = view.state();
-    if (!state || !view.metadata.serving) return ask_again("the metadata has no leader at the moment");
+    if (!state || !view.metadata.is_serving()) return ask_again("the metadata has no leader at the moment");
     // The command is refused for an unknown node or folder.
     if (const cluster::NodeRecord* node = state->find(request->node)) {
       if (!request->replicas.empty() && node->incarnation == request->incarnation)

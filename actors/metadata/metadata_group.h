@@ -1,4 +1,4 @@
-// MetadataGroup: the handle of this node's replica of group 0, as PartitionPort is for a partition. Any thread.
+// MetadataGroup: what group 0 adds to the ReplicaPort of this node's replica. Any thread.
 #pragma once
 
 #include <atomic>
@@ -7,32 +7,24 @@
 #include <utility>
 
 #include "actors/metadata/id_claims.h"
-#include "actors/replica/replica_driver.h"
+#include "actors/replica/replica_port.h"
 #include "cluster/metadata/metadata_machine.h"
 #include "os/published.h"
 
 namespace stator::actors {
 
-struct MetadataGroup {
+struct MetadataGroup : ReplicaPort {
+  MetadataGroup() : ReplicaPort(std::make_shared<ReplicaMailbox>(&refuse), /*awake=*/false) {}
+
   // Fails unless this replica leads. `done` runs on the replica's thread, after the command has changed the state.
   void submit(cluster::MetadataCommand command, net::Done done) const {
-    mailbox->push(MetadataCall{std::make_shared<cluster::MetadataCommand>(std::move(command)), std::move(done)});
+    mailbox()->push(MetadataCall{std::make_shared<cluster::MetadataCommand>(std::move(command)), std::move(done)});
   }
 
-  const std::shared_ptr<ReplicaMailbox> mailbox = std::make_shared<ReplicaMailbox>(&refuse);
   cluster::MetadataMachine* machine = nullptr;  // only for the replica's thread, once it has started
   std::atomic<bool> started{false};             // the node belongs to a cluster
   // Group 0's leader has confirmed the state since the process started. What was on disk may have been old.
   std::atomic<bool> confirmed{false};
-
-  // Written by the replica's thread; as in PartitionPort.
-  std::atomic<bool> serving{false};
-  std::atomic<bool> awake{false};
-  std::atomic<bool> complete{false};
-  std::atomic<uint64_t> leader{0};
-  std::atomic<raft::Term> term{0};
-  std::atomic<raft::Index> committed{0};
-  std::atomic<raft::Index> applied{0};  // the index of the published state
 
   // Written by the metadata actor while this replica leads.
   IdClaims claims;

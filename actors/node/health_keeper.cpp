@@ -151,8 +151,8 @@ cluster::HealthSample HealthKeeper::take_sample(const os::Stalls& stalls) {
   // Until its state is confirmed a node is still starting, which is no fault, and it knows no users.
   const MetadataGroup& metadata = view_.metadata;
   if (!metadata.confirmed) return sample;
-  sample.metadata_index = metadata.applied;
-  sample.awaits_metadata = metadata.leader == 0 || metadata.committed > sample.metadata_index;
+  sample.metadata_index = metadata.applied();
+  sample.awaits_metadata = metadata.leader() == 0 || metadata.committed() > sample.metadata_index;
   // Counting the voters takes longer, and a leader implies a majority.
   sample.has_majority = view_.metadata_leader() || view_.has_majority();
   return sample;
@@ -193,7 +193,7 @@ void HealthKeeper::release_waiting_requests(bool hung) {
   hung_samples_ = hung ? hung_samples_ + 1 : 0;
   if (hung_samples_ == kReconnectAt) view_.request_reconnect();
   if (!hung || hung_samples_ % kAbandonEvery != 0) return;
-  view_.metadata.mailbox->push(DiskHung{});
+  view_.metadata.mailbox()->push(DiskHung{});
   for (const HeldReplicas::Held& held : view_.replicas.all()) held.mailbox->push(DiskHung{});
 }
 

@@ -74,7 +74,7 @@ void LeaderReports::receive(model::NodeId from, const cluster::Report& report) {
   if (newly_reached) send_all(from);  // the peer ignored what came before its own connections were up
   // The metadata actor needs consumption, which only complete reports have, and partitions that have split.
   const auto has_split = [](const cluster::Report::Leadership& leadership) { return leadership.range_epoch > 1; };
-  if (view_.metadata.serving && (report.complete || std::ranges::any_of(report.partitions, has_split)))
+  if (view_.metadata.is_serving() && (report.complete || std::ranges::any_of(report.partitions, has_split)))
     metadata_.report(from, report);
   if (changed.empty()) return;
   router_.leaders_changed(std::move(changed));

@@ -20,7 +20,7 @@ class LocalContext final : public NodeContext {
   ClusterView::StatePtr state() const override { return view_.state(); }
   bool has_confirmed_state() const override { return view_.alone() || view_.metadata.confirmed; }
   bool leads(model::PartitionId partition) const override {
-    if (!partition) return view_.metadata.serving;
+    if (!partition) return view_.metadata.is_serving();
     const auto port = view_.replicas.find(partition).port;
     return port && port->leads();
   }

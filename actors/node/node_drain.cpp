@@ -34,7 +34,7 @@ std::string drain_progress(const ClusterView& view, bool drained) {
   const bool electing = !risk.empty() && sight.groups.size() < state->partitions.size() &&
                         std::ranges::all_of(sight.nodes, [](const auto& node) { return node.second.live; });
   if (electing || std::ranges::any_of(view.replicas.all(), leads) ||
-      (file && file->metadata_replica.value == view.metadata.leader))
+      (file && file->metadata_replica.value == view.metadata.leader()))
     return drain_response(DrainState::kUnderWay, self, " is waiting for healthy nodes to take over its leaderships");
   const std::string warning = risk.empty() ? "" : "; warning: " + risk;
   return drain_response(DrainState::kDone, self, " is drained: it leads nothing, and takes no new clients" + warning);

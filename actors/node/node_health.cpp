@@ -19,7 +19,7 @@ bool NodeHealth::is_serving_member() const {
   if (failed_ || !view_.metadata.started) return false;
   const ClusterView::StatePtr state = view_.state();
   if (!state || view_.is_stopping() || is_former_member(state.get(), view_.self())) return false;
-  return view_.alone() ? view_.metadata.serving.load() : state->bootstrapped() && view_.metadata.confirmed;
+  return view_.alone() ? view_.metadata.is_serving() : state->bootstrapped() && view_.metadata.confirmed;
 }
 
 bool NodeHealth::ready() const {
@@ -89,7 +89,7 @@ model::Result<void, std::string> NodeHealth::wait_until_serving() {
   const bool done = changed_.wait_for(lock, kReplayTimeout, [this]() REQUIRES(mutex_) {
     if (!failure_.empty()) return true;
     const auto settled = [](const HeldReplicas::Held& held) { return held.serving() || held.damaged(); };
-    return view_.metadata.serving && view_.state() && std::ranges::all_of(view_.replicas.all(), settled);
+    return view_.metadata.is_serving() && view_.state() && std::ranges::all_of(view_.replicas.all(), settled);
   });
   if (!failure_.empty()) return model::Failure(failure_);
   if (!done) return model::Failure(std::string("the replicas of this node did not serve in time; its log says why"));

@@ -284,7 +284,7 @@ void add_process_problems(const ClusterView& view, const cluster::ClusterState& 
 void add_placement_problems(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
   if (cluster::moves_paused(state))
     problems.push_back(make_problem(ProblemKind::kMovesPaused, {}, "moves are paused, so dead nodes are not rebuilt"));
-  if (!view.metadata.serving) return;
+  if (!view.metadata.is_serving()) return;
   const cluster::Sight sight = observe_folders(view, state);
   if (std::string text = cluster::find_missing_space(state, sight).text(); !text.empty())
     problems.push_back(make_problem(ProblemKind::kNoRoomForReplicas, {}, std::move(text)));

@@ -94,7 +94,7 @@ net::ClusterDocument::Partition partition_status(const ClusterView& view, const 
   if (!here.port) return status;
   status.applied = here.port->applied();
   const auto leading = here.port->leader_status();
-  status.lag_entries = leading ? leading->lag.entries : here.port->own_lag();
+  status.lag_entries = leading ? leading->lag : here.port->own_lag();
   return status;
 }
 
@@ -116,8 +116,8 @@ net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const R
   net::ClusterDocument document;
   document.node = view.self().value;
   if (const auto file = view.members.file()) document.cluster_id = cluster::to_hex(file->cluster_id);
-  document.metadata_leader = leader_in_status(view, {}, view.metadata.serving);
-  document.metadata_term = view.metadata.term;
+  document.metadata_leader = leader_in_status(view, {}, view.metadata.is_serving());
+  document.metadata_term = view.metadata.term();
   document.active_version = state ? state->active_version : cluster::kLogFormatVersionMin;
   document.ready = ready;
   document.vitals = vitals_of(view, view.self(), view.config.build);
@@ -127,7 +127,7 @@ net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const R
     add_members(view, *state, document);
     document.moves_paused = cluster::moves_paused(*state);
     document.copied_bytes = copied_bytes(view, *state);
-    if (view.metadata.serving) document.planner = *view.metadata.planner_status.get();
+    if (view.metadata.is_serving()) document.planner = *view.metadata.planner_status.get();
     if (!view.alone() && document.has_majority) document.tolerance = tolerance_status(*state, sight);
   } else if (!view.alone()) {
     document.members.push_back(member_status(view, view.self_member()));

@@ -162,7 +162,7 @@ void PeerHandler::peer_lost(model::NodeId peer) {
   spdlog::warn("peer lost node={}", peer.value);
   const ClusterView::StatePtr state = view_.state();
   if (!state) return;
-  if (const cluster::NodeRecord* node = state->find(peer)) view_.metadata.mailbox->push(PeerLost{node->metadata_replica});
+  if (const cluster::NodeRecord* node = state->find(peer)) view_.metadata.mailbox()->push(PeerLost{node->metadata_replica});
   for (const HeldReplicas::Held& here : view_.replicas.all()) {
     const cluster::Partition* partition = state->partitions.get(here.partition);
     if (partition == nullptr) continue;
@@ -240,10 +240,11 @@ void PeerHandler::answer_identify(net::Reply reply) const {
 }
 
 void PeerHandler::answer_barrier(net::Reply reply) const {
-  view_.metadata.mailbox->push(ReadCall{[&metadata = view_.metadata, reply = std::move(reply)](const api::Error* error) mutable {
-    if (error != nullptr) return reply(model::Failure(error->message));
-    reply(cluster::encode_barrier(metadata.applied));
-  }});
+  view_.metadata.mailbox()->push(
+      ReadCall{[&metadata = view_.metadata, reply = std::move(reply)](const api::Error* error) mutable {
+        if (error != nullptr) return reply(model::Failure(error->message));
+        reply(cluster::encode_barrier(metadata.applied()));
+      }});
 }
 
 }  // namespace stator::actors

@@ -71,13 +71,13 @@ class ReplicaManager::MetadataOwner final : public ReplicaOwner {
 
  private:
   void on(const cluster::Replica& /*replica*/, const event::RoleChanged& changed) {
-    const bool elected = changed.soft.role == raft::Role::kLeader && changed.soft.term != group_.term;
+    const bool elected = changed.soft.role == raft::Role::kLeader && changed.soft.term != group_.term();
     if (elected) parts_.metrics.elections_total.Increment();
     if (elected && changed.soft.term > 1 && !view_.alone()) view_.monitor.count_leader_change();
-    group_.term = changed.soft.term;
+    group_.publish_role(changed.soft);
   }
   void on(const cluster::Replica& replica, event::ServingChanged /*changed*/) {
-    group_.serving = replica.serving();
+    group_.publish_serving(replica.serving(), replica.serves_alone());
     manager_.configure_metadata(replica);
     replica.serving() ? manager_.reconcile(group_.machine->state()) : manager_.notify_job_actors();
     if (view_.alone()) return;
@@ -90,17 +90,15 @@ class ReplicaManager::MetadataOwner final : public ReplicaOwner {
     if (!view_.alone() || replica.serving()) manager_.reconcile(group_.machine->state());
   }
   void on(const cluster::Replica& replica, event::Applied /*applied*/) {
-    group_.applied = replica.applied_index();
+    group_.publish_applied(replica.applied_index());
     view_.barrier.applied(replica.applied_index());
   }
   void on(const cluster::Replica& replica, const event::TurnEnded& turn) {
-    if (turn.contact.heard) manager_.metadata_contact_ms_ = steady_millis();
-    group_.awake = !replica.resting();
-    if (group_.awake) view_.ticks.raise();
-    group_.leader = replica.leader().value;
-    group_.committed = std::max<raft::Index>(turn.contact.committed, replica.node().commit_index());
+    // The view outlives the ticker's list, which therefore need not own the group.
+    if (group_.publish_turn(turn) && !view_.alone()) manager_.awake_.add({std::shared_ptr<void>(), &group_});
+    if (turn.is_awake) view_.ticks.raise();
     view_.leaders.set_metadata_members(replica.applied_state().membership);
-    if (const std::optional<ReplicationLag> lag = replication_lag(replica, turn.contact)) group_.complete = lag->complete;
+    group_.publish_group(replica, turn.ticked);
   }
   void on(const cluster::Replica& /*replica*/, const event::Failed& failed) {
     parts_.health.fail("the metadata group failed: " + failed.why);
@@ -151,21 +149,10 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
     port_->publish_applied(replica.applied_index(), replica.applied_state());
   }
   void on(const cluster::Replica& replica, const event::TurnEnded& turn) {
-    if (view_.alone()) return;
-    const bool is_awake = !replica.resting();
-    port_->publish_turn({.heard_leader = turn.contact.heard,
-                         .committed = std::max<raft::Index>(turn.contact.committed, replica.node().commit_index()),
-                         .is_voter = raft::is_voter(replica.node().membership(), port_->replica()),
-                         .leader = replica.leader(),
-                         .is_awake = is_awake,
-                         .serves_alone = replica.serves_alone()});
-    if (is_awake) {
-      manager_.awake_.add(port_);
-      view_.ticks.raise();
-    }
-    std::optional<ReplicationLag> lag = replication_lag(replica, turn.contact);
+    if (port_->publish_turn(turn)) manager_.awake_.add(port_);
+    if (turn.is_awake) view_.ticks.raise();
     // If a move has advanced, group 0's leader is waiting for the report.
-    if (lag && port_->publish_group(replica, std::move(*lag)) && replica.serving()) announce(replica);
+    if (port_->publish_group(replica, turn.ticked) && replica.serving()) announce(replica);
   }
   void on(const cluster::Replica& /*replica*/, const event::Failed& failed) {
     parts_.health.fail("partition " + std::to_string(port_->partition().value) + " failed: " + failed.why);
@@ -238,16 +225,11 @@ void ReplicaManager::tick_raft() {
   if (!view_.metadata.started || view_.is_stopping()) return;
   WakeBatch together;
   awake_.tick(view_.config.cluster->tick);
-  if (const MetadataGroup& group = view_.metadata; group.awake) {
-    const bool led = group.leader != 0;
-    const bool steady = group.serving ? group.complete.load() : led && metadata_contact_ms_ > awake_.recent_millis();
-    if (const uint32_t due = awake_.due_ticks(metadata_owed_ticks_, steady, led); due != 0) group.mailbox->push(Tick{due});
-  }
-  if (view_.metadata.awake || !awake_.empty()) view_.ticks.raise();
+  if (!awake_.empty()) view_.ticks.raise();
 }
 
 void ReplicaManager::close_all() {
-  view_.metadata.mailbox->close();
+  view_.metadata.mailbox()->close();
   for (const HeldReplicas::Held& held : view_.replicas.stop()) held.mailbox->close();
   view_.leaders.clear();
   awake_.clear();
@@ -282,7 +264,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   MetadataGroup& group = view_.metadata;
   group.machine = static_cast<cluster::MetadataMachine*>(&opened->replica->machine());
   ClusterView::StatePtr state = group.machine->state();
-  group.applied = opened->state.applied.index;
+  group.publish_applied(opened->state.applied.index);
   if (state->bootstrapped() && state->active_version > view_.config.formats_max) {
     const cluster::NodeRecord* record = state->find(view_.self());
     return model::Failure("the cluster writes format " + std::to_string(state->active_version) +
@@ -294,12 +276,12 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   group.started = true;
   // With peers, the stored state is the best there is until group 0 says more. Alone, the rest of the log may still revoke it.
   if (!view_.alone()) reconcile(std::move(state));
-  view_.barrier.applied(group.applied);  // after the routes: those who wait for the barrier go by them
-  parts_.transport.listen(model::PartitionId{}, group.mailbox);
-  auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), group.mailbox,
+  view_.barrier.applied(group.applied());  // after the routes: those who wait for the barrier go by them
+  parts_.transport.listen(model::PartitionId{}, group.mailbox());
+  auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), group.mailbox(),
                                                 std::move(opened->replica), std::make_unique<MetadataOwner>(*this));
-  spawn_partition_actor(parts_.system, group.mailbox, std::move(driver), turn_queue_);
-  if (campaign) group.mailbox->push(Campaign{});
+  spawn_partition_actor(parts_.system, group.mailbox(), std::move(driver), turn_queue_);
+  if (campaign) group.mailbox()->push(Campaign{});
   return {};
 }
 
@@ -414,7 +396,8 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   const bool reluctant = view_.is_reluctant();
   if (view_.alone() || (never_led && partition.first_leader == place.id && !reluctant)) mailbox->push(Campaign{});
   if (reluctant) mailbox->push(BeReluctant{true});
-  spawn_partition_actor(parts_.system, mailbox, std::move(driver), turn_queue_, [&led = view_.led, port] { return led.add(port); });
+  spawn_partition_actor(parts_.system, mailbox, std::move(driver), turn_queue_,
+                        [&led = view_.led, port] { return led.add(port); });
   if (*outdated) reconcile(nullptr);
 }
 
@@ -564,7 +547,7 @@ void announce_synced_items(const ClusterView& view, NodeHealth& health,
   WakeBatch together;  // so that the cuts of their logs share a sync
   for (const storage::SyncedIndex& index : *synced) {
     if (index.replica.partition == model::PartitionId{}) {
-      if (view.metadata.started) view.metadata.mailbox->push(ItemsSynced{index.index});
+      if (view.metadata.started) view.metadata.mailbox()->push(ItemsSynced{index.index});
     } else if (const auto mailbox = view.replicas.find(index.replica)) {  // not an earlier replica's index: its log was another
       mailbox->push(ItemsSynced{index.index});
     }
@@ -584,7 +567,7 @@ void ReplicaManager::configure_metadata(const cluster::Replica& replica) const {
     group.members = state->wished_metadata_members();
     group.term = replica.node().term();
   }
-  view_.metadata.mailbox->push(std::move(group));
+  view_.metadata.mailbox()->push(std::move(group));
 }
 
 // Group 0's first leader writes the cluster's members into its log.

@@ -85,8 +85,6 @@ class ReplicaManager {
   const UpkeepServices upkeep_services_ = upkeep_services();
   const std::shared_ptr<TurnQueue> turn_queue_ = std::make_shared<TurnQueue>(options_.home, options_.actor_threads);
   AwakeReplicas awake_;
-  std::atomic<int64_t> metadata_contact_ms_{0};
-  uint32_t metadata_owed_ticks_ = 0;      // the ticker's
   os::Mutex reconcile_mutex_;             // replicas receive states, and routes are published, in group 0's order
   std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica, or the disk too full
   bool leftovers_deleted_ GUARDED_BY(reconcile_mutex_) = false;  // in a cluster of one

@@ -29,7 +29,7 @@ void TableRequests::execute(Router& router, api::RequestPtr request, const net::
 }
 
 void TableRequests::read_here(api::RequestPtr request, net::Done done) {
-  view_.metadata.mailbox->push(Run{[this, request = std::move(request), done = std::move(done)]() mutable {
+  view_.metadata.mailbox()->push(Run{[this, request = std::move(request), done = std::move(done)]() mutable {
     api::Evaluation evaluation = view_.metadata.machine->read(*request, model::Stamp{wall_clock_micros()});
     if (auto* error = std::get_if<api::Error>(&evaluation)) return done(api::Failure(std::move(*error)));
     done(std::get<api::Answer>(std::move(evaluation)));
@@ -42,7 +42,7 @@ void TableRequests::change_here(api::RequestPtr request, std::optional<cluster::
     answer_change(*request, std::move(result), std::move(done));
   };
   if (!view_.alone()) request = names_.guard(std::move(request), deadline);
-  view_.metadata.mailbox->push(WriteCall{cluster::action::Metadata{std::move(request)}, id, std::move(answer)});
+  view_.metadata.mailbox()->push(WriteCall{cluster::action::Metadata{std::move(request)}, id, std::move(answer)});
 }
 
 // Two answers wait. After CreateTable the first DescribeTable says ACTIVE, and the first PutItem finds a leader. After a stream

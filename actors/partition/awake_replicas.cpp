@@ -16,27 +16,20 @@ constexpr int64_t kSteadyContactTicks = 15;
 }  // namespace
 
 void AwakeReplicas::tick(std::chrono::milliseconds interval) {
-  std::vector<std::shared_ptr<PartitionPort>> woken;
+  std::vector<std::shared_ptr<ReplicaPort>> woken;
   woken_.take(woken);
-  for (std::shared_ptr<PartitionPort>& port : woken) ports_.push_back({std::move(port)});
-  std::erase_if(ports_, [](const Ticked& one) {
-    if (one.port->is_awake()) return false;
-    one.port->exchange_ticked(false);
-    // It may have woken between the two, and found itself in here still.
-    return !one.port->is_awake() || one.port->exchange_ticked(true);
-  });
-  ++ticks_;
-  recent_millis_ = steady_millis() - kSteadyContactTicks * interval.count();
-  for (Ticked& one : ports_) {
-    const uint32_t due = due_ticks(one.owed_ticks, one.port->is_steady(recent_millis_), one.port->leader() != 0);
-    if (due != 0) one.port->mailbox().push(Tick{due});
+  for (std::shared_ptr<ReplicaPort>& port : woken) {
+    if (listed_.insert(port.get()).second) ports_.push_back({std::move(port)});
   }
-}
-
-uint32_t AwakeReplicas::due_ticks(uint32_t& owed, bool steady, bool has_leader) const {
-  // A replica that has just lost its leader drops what it is owed, or all its peers would campaign at the same moment.
-  owed = has_leader ? owed + 1 : 1;
-  return steady && ticks_ % kSteadyTicks != 0 ? 0 : std::exchange(owed, 0);
+  std::erase_if(ports_, [this](const Ticked& one) { return !one.port->is_awake() && listed_.erase(one.port.get()) != 0; });
+  const bool is_heartbeat = ++ticks_ % kSteadyTicks == 0;
+  const int64_t recent_ms = steady_millis() - kSteadyContactTicks * interval.count();
+  for (Ticked& one : ports_) {
+    // A replica that has just lost its leader drops what it is owed, or all its peers would campaign at the same moment.
+    one.owed_ticks = one.port->leader() != 0 ? one.owed_ticks + 1 : 1;
+    // A steady replica needs ticks for heartbeats only, and gets several at once.
+    if (is_heartbeat || !one.port->is_steady(recent_ms)) one.port->mailbox()->push(Tick{std::exchange(one.owed_ticks, 0)});
+  }
 }
 
 }  // namespace stator::actors

@@ -261,9 +261,18 @@ bool ReplicaDriver::drain(bool may_be_long) {
          std::to_string(replica_->failure()->index));
   }
   count_memory();
-  tell(event::TurnEnded{contact_});
-  contact_.heard = contact_.ticked = false;
+  if (services_.sender || !address_.partition) end_turn();
   return true;
+}
+
+void ReplicaDriver::end_turn() {
+  turn_.committed = std::max(turn_.committed, replica_->node().commit_index());
+  turn_.is_voter = raft::is_voter(replica_->node().membership(), address_.replica);
+  turn_.leader = replica_->leader();
+  turn_.is_awake = !replica_->resting();
+  turn_.serves_alone = replica_->serves_alone();
+  tell(turn_);
+  turn_.heard_leader = turn_.ticked = false;
 }
 
 // --- inputs
@@ -335,7 +344,7 @@ void ReplicaDriver::handle(Tick& tick, uint64_t now) {
   if (failed_) return;  // its heartbeats would keep the others from electing a leader that works
   for (uint32_t i = 0; i < tick.count; ++i) replica_->tick(now);
   snapshots_.tick(tick.count);
-  contact_.ticked = true;
+  turn_.ticked = true;
   if (!timer_.take_due_update()) return;
   for (auto& [token, client] : clients_) {
     if (auto* writer = std::get_if<Writer>(&client)) timer_.update(writer->watch);
@@ -367,8 +376,8 @@ void ReplicaDriver::handle(Step& step, uint64_t now) {
     services_.store.items().engine().stripe(0).tell_damage(lost);
     return fail(lost.text());
   }
-  contact_.heard = !room || !room->is_paused();  // so that a paused follower stops serving reads
-  contact_.committed = std::max(contact_.committed, commit);
+  turn_.heard_leader = !room || !room->is_paused();  // so that a paused follower stops serving reads
+  turn_.committed = std::max(turn_.committed, commit);
 }
 void ReplicaDriver::handle(PeerLost& lost, uint64_t now) {
   replica_->peer_connection_lost(lost.replica, now);

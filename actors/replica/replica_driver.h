@@ -59,34 +59,6 @@ struct ReplicaServices {
   std::shared_ptr<ReplicaRoom> room = nullptr;        // this replica's; null for the metadata group, which never pauses
 };
 
-// What a follower knows of its leader, beside what the replica itself says.
-struct ReplicaContact {
-  bool heard = false;         // the leader spoke in this turn
-  bool ticked = false;        // time passed in this turn
-  raft::Index committed = 0;  // the highest commit index that a leader told
-};
-
-// How far a leader's members are behind.
-struct ReplicationLag {
-  raft::Index entries = 0;  // that the slowest one misses
-  std::vector<std::pair<model::ReplicaId, raft::Index>> members;  // what each one misses that has synced anything in this term
-  bool complete = false;  // the members are the desired ones, and none misses more than a moment's entries
-  bool operator==(const ReplicationLag&) const = default;
-};
-// Nothing where the replica does not lead, or no time has passed since the last turn; one that rests, or is alone, has no ticks.
-inline std::optional<ReplicationLag> replication_lag(const cluster::Replica& leader, const ReplicaContact& contact) {
-  if (!leader.leads() || !(contact.ticked || leader.resting())) return std::nullopt;
-  const raft::Status status = leader.node().status();
-  ReplicationLag lag;
-  for (const raft::PeerStatus& peer : status.peers) {
-    const raft::Index missing = status.commit - std::min(status.commit, peer.match);
-    if (peer.match != 0) lag.members.emplace_back(peer.replica, missing);
-    lag.entries = std::max(lag.entries, missing);
-  }
-  lag.complete = leader.has_desired_members() && lag.entries <= cluster::kCurrentLagMax;
-  return lag;
-}
-
 // What a partition holds after the split at `index`.
 struct NewRange {
   raft::Index index = 0;
@@ -109,9 +81,16 @@ struct Applied {
   std::span<const NewRange> splits = {};               // among the entries, in their order
   const storage::PartitionState* installed = nullptr;  // if a snapshot has replaced the rows, which are in another space now
 };
-// Only this event tells that the replica no longer serves alone, as when a second voter has joined.
+// Only this event tells that the replica no longer serves alone, as when a second voter has joined. The partitions of a cluster
+// of one do not get it.
 struct TurnEnded {
-  const ReplicaContact& contact;
+  bool heard_leader = false;  // in this turn
+  bool ticked = false;        // likewise
+  raft::Index committed = 0;  // the highest commit index that it has, or that a leader has told
+  bool is_voter = false;
+  model::ReplicaId leader = {};
+  bool is_awake = false;
+  bool serves_alone = false;
 };
 // The replica has stopped for good. Comes before its clients get their errors.
 struct Failed {
@@ -195,6 +174,7 @@ class ReplicaDriver {
 
   void refuse_or_park(ReplicaInput input);
   void unpark(uint64_t now);
+  void end_turn();
   void change_role(const raft::SoftState& soft);
   void carry_out(cluster::ReplicaOutputs& out);
   void persist(std::vector<cluster::PersistWork> works);
@@ -244,7 +224,7 @@ class ReplicaDriver {
   raft::Index items_synced_ = 0;
   raft::Index applied_ = 0;  // as the replica was told
   std::vector<NewRange> new_ranges_;  // of splits that are being applied
-  ReplicaContact contact_;
+  event::TurnEnded turn_;  // filled in during the turn
   std::optional<Leading> leading_;  // empty unless the replica leads
   bool failed_ = false;
   bool started_ = false;  // the first turn has outputs without any input

@@ -241,7 +241,7 @@ class Passes : public ::testing::Test, public MessageSender {
   }
   void TearDown() override {
     store.stop();
-    for (const auto& replica : turns) replica->end();
+    for (const auto& replica : turns) replica->close();
   }
   void run_actor(size_t i) {
     ASSERT_EQ(wakes.at(i).exchange(0), 1);
