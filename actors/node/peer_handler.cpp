@@ -142,7 +142,7 @@ void PeerHandler::abandon_leaders_on(model::NodeId silent) const {
   const int64_t recent_ms = steady_millis() - duration_of_ticks(view_, raft::Config().election_ticks_min).count();
   for (const HeldReplicas::Held& here : view_.replicas.all()) {
     // A learner cannot campaign, so a resting leader that is alive would never learn that it is missed.
-    if (!here.port || !here.port->is_voter() || here.port->leader_heard_ms() > recent_ms) continue;
+    if (!here.port || !here.port->is_voter() || here.port->leader_contact_ms() > recent_ms) continue;
     const cluster::Partition* partition = state->partitions.get(here.partition);
     if (partition == nullptr) continue;
     for (const cluster::ReplicaPlace& place : partition->replicas) {

@@ -127,7 +127,7 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
   void on(const cluster::Replica& /*replica*/, const event::RoleChanged& changed) {
     if (!port_->publish_role(changed.soft)) return;
     parts_.metrics.elections_total.Increment();
-    if (port_->leader_heard_ms() != 0) view_.monitor.count_leader_change();
+    if (port_->leader_contact_ms() != 0) view_.monitor.count_leader_change();
   }
   void on(const cluster::Replica& replica, event::ServingChanged /*changed*/) {
     publish_table(replica);

@@ -32,7 +32,7 @@ void ReplicaPort::publish_serving(bool serving, bool alone) {
 
 bool ReplicaPort::publish_turn(const event::TurnEnded& turn) {
   const bool has_woken = turn.is_awake && !is_awake();
-  if (turn.heard_leader) leader_heard_ms_.store(steady_millis(), std::memory_order_relaxed);
+  if (turn.has_leader_contact) leader_contact_ms_.store(steady_millis(), std::memory_order_relaxed);
   committed_.store(turn.committed, std::memory_order_release);
   voter_.store(turn.is_voter, std::memory_order_release);
   leader_.store(turn.leader.value, std::memory_order_release);

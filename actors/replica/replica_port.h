@@ -51,10 +51,10 @@ class ReplicaPort {
   // The replica that this one follows, or itself. 0: not known.
   uint64_t leader() const { return leader_; }
   // By the steady clock. 0: never.
-  int64_t leader_heard_ms() const { return leader_heard_ms_; }
-  // Whether nothing but heartbeats depends on the next ticks. A follower must have heard its leader after `recent_ms`.
+  int64_t leader_contact_ms() const { return leader_contact_ms_; }
+  // Whether nothing but heartbeats depends on the next ticks. A follower needs a message of its leader since `recent_ms`.
   bool is_steady(int64_t recent_ms) const {
-    return is_serving() ? group_is_complete_.load() : !leads() && leader() != 0 && leader_heard_ms() > recent_ms;
+    return is_serving() ? group_is_complete_.load() : !leads() && leader() != 0 && leader_contact_ms() > recent_ms;
   }
   raft::Index applied() const { return applied_; }
   raft::Index committed() const { return committed_; }
@@ -110,7 +110,7 @@ class ReplicaPort {
   std::atomic<raft::Term> term_{0};
   std::atomic<raft::Term> lead_term_{0};
   std::atomic<uint64_t> leader_{0};
-  std::atomic<int64_t> leader_heard_ms_{0};
+  std::atomic<int64_t> leader_contact_ms_{0};
   std::atomic<raft::Index> applied_{0};
   std::atomic<raft::Index> committed_{0};
 };

@@ -183,7 +183,7 @@ bool PartitionCaller::may_read_here(const PartitionPort& port, const PartitionRo
   if (!leader || !peers_->connected(leader)) return false;
   // A group that rests says nothing: the link's heartbeats are its contact.
   if (!port.is_awake()) return true;
-  return steady_millis() - port.leader_heard_ms() < std::chrono::milliseconds(kLeaderContactMax).count();
+  return steady_millis() - port.leader_contact_ms() < std::chrono::milliseconds(kLeaderContactMax).count();
 }
 
 void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
