@@ -9,13 +9,15 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <memory_resource>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -29,20 +31,43 @@ class AppliedRows {
   // The key as in LevelDB; nullopt: the row is deleted.
   using Row = std::pair<std::string, std::optional<std::string>>;
 
+  // A value within a generation; nullopt: the row is deleted.
+  using ValueView = std::optional<std::string_view>;
+
+  // One thread adds rows and another one frees them. If each row had its own allocations, those would return to the first thread
+  // scattered and out of its CPU's cache, and slow down all that it allocates next. So small rows are copied into an arena.
   class Generation {
    public:
-    using Sorted = std::vector<const std::pair<const std::string, std::optional<std::string>>*>;
-    const std::optional<std::string>* find(std::string_view key) const;
+    struct Entry {
+      std::string_view key;
+      ValueView value;
+      std::span<char> room;  // in the arena, for small values
+      std::string large;
+    };
+    using Sorted = std::vector<const Entry*>;
+
+    const ValueView* find(std::string_view key) const;
     // In order of the keys. For one that is frozen.
     const Sorted& sorted() const;
 
    private:
     friend class AppliedRows;
-    struct Hash {
-      using is_transparent = void;
-      size_t operator()(std::string_view key) const { return std::hash<std::string_view>{}(key); }
+    // Of a hash table with linear probing, so that looking for an absent row touches no entry.
+    struct Slot {
+      size_t hash = 0;
+      Entry* entry = nullptr;
     };
-    std::unordered_map<std::string, std::optional<std::string>, Hash, std::equal_to<>> rows_;
+
+    // Returns the position of the key's slot, or of the free one that it would take.
+    size_t position_of(const std::string_view& key, size_t hash) const;
+    Entry& find_or_add(std::string_view key);
+    void put(std::string_view key, std::optional<std::string>&& value);
+    std::span<char> allocate(size_t size);
+
+    std::pmr::monotonic_buffer_resource arena_;
+    std::pmr::deque<Entry> rows_{&arena_};
+    std::vector<Slot> slots_ = std::vector<Slot>(16);  // a power of two, and at most half of them are taken
+    size_t bytes_ = 0;                                 // of memory
     mutable std::once_flag sorts_;
     mutable Sorted sorted_;
   };
@@ -81,6 +106,6 @@ class AppliedRows {
 };
 
 // The row as the generations have it; null: as LevelDB does.
-const std::optional<std::string>* find_row(const AppliedRows::Generations& generations, std::string_view key);
+const AppliedRows::ValueView* find_row(const AppliedRows::Generations& generations, std::string_view key);
 
 }  // namespace stator::storage

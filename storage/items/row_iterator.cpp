@@ -66,16 +66,15 @@ SnapshotIsAwaited Snapshot::keep_for(std::string holder, SpaceId space, const mo
 }
 
 Result<std::optional<std::string>> Snapshot::get(std::string_view key) const {
-  if (const auto* row = find_row(state_->generations, key)) return *row;
+  if (const auto* row = find_row(state_->generations, key)) return std::optional<std::string>(*row);
   return state_->engine.get(key, &state_->stripes);
 }
 
 RowIterator::Cursor::Cursor(std::shared_ptr<const AppliedRows::Generation> generation, const RowIterator& rows)
     : generation_(std::move(generation)) {
   const auto& sorted = generation_->sorted();
-  const auto place = [&](const std::string& key) {
-    return std::ranges::lower_bound(sorted, key, {}, [](const auto* row) -> const std::string& { return row->first; }) -
-           sorted.begin();
+  const auto place = [&](std::string_view key) {
+    return std::ranges::lower_bound(sorted, key, {}, &AppliedRows::Generation::Entry::key) - sorted.begin();
   };
   begin_ = place(rows.options_.lower);
   end_ = std::max(begin_, place(rows.options_.upper));

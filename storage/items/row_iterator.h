@@ -57,7 +57,7 @@ class RowIterator {
   bool valid() const { return valid_; }
   // Requires valid(). Views until the next next(). key() is without space and kind.
   std::string_view key() const;
-  std::string_view value() const { return applied_ ? std::string_view(**applied_) : disk_->value(); }
+  std::string_view value() const { return applied_ ? **applied_ : disk_->value(); }
   void next();
   // Like next(), but among expiry rows it may pass over those of items outside `items`. The caller still has to check each row,
   // so one step never takes long. REQUIRES: the iterator moves forwards, and `items` are in order and not empty.
@@ -70,8 +70,8 @@ class RowIterator {
    public:
     Cursor(std::shared_ptr<const AppliedRows::Generation> generation, const RowIterator& rows);
     bool valid() const { return at_ >= begin_ && at_ < end_; }
-    std::string_view key() const { return generation_->sorted()[static_cast<size_t>(at_)]->first; }
-    const std::optional<std::string>& value() const { return generation_->sorted()[static_cast<size_t>(at_)]->second; }
+    std::string_view key() const { return generation_->sorted()[static_cast<size_t>(at_)]->key; }
+    const AppliedRows::ValueView& value() const { return generation_->sorted()[static_cast<size_t>(at_)]->value; }
     void next(bool forward) { at_ += forward ? 1 : -1; }
 
    private:
@@ -91,8 +91,8 @@ class RowIterator {
   StripeCursor* disk_ = nullptr;                                    // of stripe_
   std::vector<Cursor> cursors_;                                     // the oldest first
   bool valid_ = false;
-  std::string_view key_;                                 // whole
-  const std::optional<std::string>* applied_ = nullptr;  // the row; null: LevelDB has it
+  std::string_view key_;                             // whole
+  const AppliedRows::ValueView* applied_ = nullptr;  // the row; null: LevelDB has it
 };
 
 }  // namespace stator::storage

@@ -1,6 +1,9 @@
 // Goal: of several states of a row the last one is found, and written; rows are found while they are on their way to LevelDB.
 #include "storage/items/applied_rows.h"
 
+#include <map>
+#include <random>
+
 #include "tests/unit/storage/fixtures.h"
 
 namespace stator::storage {
@@ -56,7 +59,7 @@ TEST(AppliedRows, AreFoundUntilTheyAreWritten) {
 
 std::string text_of(const AppliedRows::Generations& generations, std::string_view key) {
   const auto* row = find_row(generations, key);
-  return row == nullptr ? "none" : row->value_or("deleted");
+  return row == nullptr ? "none" : std::string(row->value_or("deleted"));
 }
 
 TEST(AppliedRows, WhatIsFrozenStaysAsItIs) {
@@ -83,13 +86,42 @@ TEST(AppliedRows, WhatIsFrozenStaysAsItIs) {
 
 TEST(AppliedRows, CountTheirBytes) {
   AppliedRows rows;
-  rows.add({{"a", std::string(1000, 'x')}});
+  rows.add({{"a", std::string(10'000, 'x')}});
   const size_t one = rows.bytes();
-  EXPECT_GE(one, 1000U);
-  rows.add({{"a", std::string(500, 'x')}});
-  EXPECT_EQ(one - 500, rows.bytes());
+  EXPECT_GE(one, 10'000U);
+  rows.add({{"a", std::string(5'000, 'x')}});
+  EXPECT_EQ(one - 5'000, rows.bytes());
   rows.add({{"a", std::nullopt}});
-  EXPECT_EQ(one - 1000, rows.bytes());
+  EXPECT_EQ(one - 10'000, rows.bytes());
+}
+
+TEST(AppliedRows, ReuseTheRoomOfASmallValueAndCountRoomThatIsGivenUp) {
+  AppliedRows rows;
+  rows.add({{"a", std::string(100, 'x')}});
+  const size_t one = rows.bytes();
+  rows.add({{"a", std::string(50, 'y')}, {"a", std::nullopt}, {"a", std::string(100, 'z')}});
+  EXPECT_EQ(one, rows.bytes());
+  rows.add({{"a", std::string(101, 'x')}});
+  EXPECT_EQ(one + 101, rows.bytes());
+}
+
+TEST(AppliedRows, KeepValuesOfAllSizesApartFromDeletions) {
+  AppliedRows rows;
+  std::map<std::string, std::optional<std::string>> expected;
+  std::vector<std::pair<AppliedRows::Generations, decltype(expected)>> moments;
+  std::mt19937 random(1);
+  for (int step = 0; step < 2'000; ++step) {
+    constexpr size_t kSizes[] = {0, 1, 15, 16, 300, 2'048, 2'049, 9'000};
+    const std::string key = "key " + std::to_string(random() % 10);
+    std::optional<std::string> value;
+    if (random() % 5 != 0) value.emplace(kSizes[random() % std::size(kSizes)], static_cast<char>('a' + step % 26));
+    rows.add({{key, expected[key] = value}});
+    ASSERT_EQ(std::make_optional(value), rows.find(key));
+    if (step % 50 == 0) moments.emplace_back(rows.freeze([] {}), expected);
+  }
+  for (const auto& [generations, values] : moments) {
+    for (const auto& [key, value] : values) ASSERT_EQ(value.value_or("deleted"), text_of(generations, key));
+  }
 }
 
 }  // namespace
