@@ -25,17 +25,21 @@ struct SchedulingAttributes {
 constexpr uint64_t kShortSliceNanos = 100'000;  // the shortest that the kernel accepts
 constexpr uint64_t kResetOnFork = 1;            // SCHED_FLAG_RESET_ON_FORK
 
-}  // namespace
-
-void shorten_time_slice() {
+// Zero stands for the kernel's default.
+void set_time_slice(uint64_t nanos) {
   SchedulingAttributes attributes;
   // A policy or a nice value that the operator has chosen is kept.
   if (::syscall(SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) != 0 || attributes.policy != SCHED_OTHER) return;
-  attributes.runtime_nanos = kShortSliceNanos;
+  attributes.runtime_nanos = nanos;
   // Pools start their threads on demand, and those must not inherit the slice. The flag would also take a negative nice value
   // away.
   if (attributes.nice >= 0) attributes.flags |= kResetOnFork;
   (void)::syscall(SYS_sched_setattr, 0, &attributes, 0);
 }
+
+}  // namespace
+
+void shorten_time_slice() { set_time_slice(kShortSliceNanos); }
+void restore_time_slice() { set_time_slice(0); }
 
 }  // namespace stator::os

@@ -7,5 +7,7 @@ namespace stator::os {
 // the CPU stays the same, so it starves no thread that holds a lock. Does nothing where the kernel ignores or refuses the
 // request.
 void shorten_time_slice();
+// Gives the calling thread the kernel's default time slice again.
+void restore_time_slice();
 
 }  // namespace stator::os

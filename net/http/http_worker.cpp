@@ -19,6 +19,9 @@ namespace stator::net {
 namespace {
 
 constexpr size_t kFreeExchangesMax = 64;
+// A thread with a short time slice preempts whoever wakes it, which costs a few microseconds for each request and makes its
+// batches smaller. At this rate, that is about a hundredth of a core.
+constexpr double kShortSliceRequestsPerSecondMax = 1000;
 
 // Of the worker whose io thread this is. A mailbox's address is not used again while an exchange of it is
 // about, a worker's might be.
@@ -144,16 +147,23 @@ void HttpWorker::start() {
     t_mailbox = mailbox_.get();
     const std::string name = shared_->thread_name + "-" + std::to_string(index_);
     pthread_setname_np(pthread_self(), name.c_str());
-    // A side thread is there for long work, and no client waits for a slow page of the admin port.
-    const bool is_admin = shared_->thread_name == "admin";
-    const bool may_be_slow = index_ >= shared_->threads || is_admin;
-    if (!may_be_slow) os::shorten_time_slice();
-    os::Executor executor(name, may_be_slow ? os::Executor::Backlog::kReported : os::Executor::Backlog::kWhileBusy,
-                          is_admin ? os::Executor::kBackground : model::Stage::kExecutors);
+    os::Executor executor(name, may_be_slow() ? os::Executor::Backlog::kReported : os::Executor::Backlog::kWhileBusy,
+                          shared_->thread_name == "admin" ? os::Executor::kBackground : model::Stage::kExecutors);
     const os::RunningJob running(executor);
     run();
     t_mailbox = nullptr;
   });
+}
+
+// A side thread is there for long work, and no client waits for a slow page of the admin port.
+bool HttpWorker::may_be_slow() const { return index_ >= shared_->threads || shared_->thread_name == "admin"; }
+
+void HttpWorker::choose_time_slice() {
+  const std::chrono::duration<double> interval = limits().sweep_interval;
+  const auto requests = static_cast<double>(std::exchange(requests_since_sweep_, 0));
+  const bool wants_short = !may_be_slow() && requests <= kShortSliceRequestsPerSecondMax * interval.count();
+  if (std::exchange(has_short_slice_, wants_short) == wants_short) return;
+  wants_short ? os::shorten_time_slice() : os::restore_time_slice();
 }
 
 // Takes all that is ready before it sleeps again, up to a bound, and tells the handler after each such batch.
@@ -265,6 +275,7 @@ void HttpWorker::forget(const std::shared_ptr<HttpConnection>& connection) {
 }
 
 std::unique_ptr<ExchangeState> HttpWorker::new_exchange() {
+  ++requests_since_sweep_;
   std::unique_ptr<ExchangeState> state;
   if (free_.empty()) {
     state = std::make_unique<ExchangeState>();
@@ -350,6 +361,7 @@ void HttpWorker::sweep() {
   }
   for (const auto& connection : overdue) connection->on_deadline();
   shared_->handler->tick(index_, now);
+  choose_time_slice();
   flush_dirty();
   sweep_timer_.expires_at(now + limits().sweep_interval);
   sweep_timer_.async_wait([this](const boost::system::error_code& error) {

@@ -131,6 +131,8 @@ class HttpWorker {
       128;  // steps of the io thread: what waits behind them is not held up for long
   void run();
   void sweep();
+  bool may_be_slow() const;
+  void choose_time_slice();
 
   const std::shared_ptr<HttpShared> shared_;
   const size_t index_;
@@ -152,6 +154,8 @@ class HttpWorker {
   std::unique_ptr<HttpWorker> side_;  // started when it is first needed
   bool draining_ = false;
   bool stopping_ = false;
+  bool has_short_slice_ = false;
+  uint64_t requests_since_sweep_ = 0;
 
   std::mutex empty_mutex_;
   std::condition_variable empty_;

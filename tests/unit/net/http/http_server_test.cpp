@@ -4,6 +4,8 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <thread>
@@ -31,6 +33,38 @@ TEST_F(HttpServerTest, KeepsTheConnectionBetweenRequests) {
     EXPECT_THAT(response->headers.at("date"), HasSubstr(" GMT"));
   }
   EXPECT_EQ(server_->open_connections(), 1u);
+}
+
+TEST(HttpThread, HasAShortTimeSliceOnlyWhileItHasFewRequests) {
+  struct Handler : EchoHandler {
+    void tick(size_t /*worker*/, std::chrono::steady_clock::time_point /*now*/) override {
+      uint64_t attributes[6] = {};  // the kernel's struct sched_attr
+      ::syscall(SYS_sched_getattr, 0, attributes, sizeof attributes, 0);
+      nanos = attributes[3];
+      ++ticks;
+    }
+    std::atomic<uint64_t> nanos{0};
+  } handler;
+  HttpServerOptions options;
+  options.threads = 1;
+  options.limits.sweep_interval = milliseconds(5);
+  auto server = HttpServer::start(options, handler);
+  ASSERT_TRUE(server.ok());
+  ASSERT_TRUE(eventually([&] { return handler.ticks > 1; }));
+  if (handler.nanos != 0) {  // Kernels before 6.12 have no time slice for each thread.
+    constexpr uint64_t kShort = 100'000;
+    EXPECT_EQ(handler.nanos, kShort);
+    RawClient c((*server)->port());
+    std::string requests;
+    for (int i = 0; i < 100; ++i) requests += http_request("GET", "/", {});
+    EXPECT_TRUE(eventually([&] {
+      c.send(requests);
+      for (int i = 0; i < 100; ++i) c.read_response();
+      return handler.nanos != kShort;
+    }));
+    EXPECT_TRUE(eventually([&] { return handler.nanos == kShort; }));
+  }
+  (*server)->stop(milliseconds(0));
 }
 
 TEST_F(HttpServerTest, ClosesWhenAsked) {
