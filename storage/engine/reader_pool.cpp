@@ -37,7 +37,6 @@ class ReaderPool::Worker final : public DiskWaiter {
     --pool_.idle_;
     ++pool_.running_;
     pool_.long_running_ += long_jobs_;
-    pool_.fill_slots();
   }
   // Returns the part of `taken` for which the job had its slot.
   FairQueue::Duration end_job(FairQueue::Duration taken) {
@@ -47,7 +46,6 @@ class ReaderPool::Worker final : public DiskWaiter {
     --pool_.running_;
     ++pool_.handovers_;
     pool_.long_running_ -= long_jobs_;
-    if (pool_.resuming_ != 0) pool_.slot_freed_.notify_one();
     return taken;
   }
   bool had_large_job() const { return was_large_; }
@@ -56,7 +54,7 @@ class ReaderPool::Worker final : public DiskWaiter {
     STATOR_ASSERT(!has_yielded_, "waits are not nested");
     wait_began_ = os::WorkClock::now();
     const os::MemoryBudget* memory = held_bytes > kUncountedWaitBytes ? charge_.budget().get() : nullptr;
-    const std::lock_guard lock(pool_.mutex_);
+    std::unique_lock lock(pool_.mutex_);
     const bool fits = memory == nullptr || memory->has_room(held_bytes + memory->bytes_max() / 2);
     has_yielded_ = required || (fits && pool_.yielded_ < pool_.limits_.waits_max);
     if (!has_yielded_) return;
@@ -66,7 +64,7 @@ class ReaderPool::Worker final : public DiskWaiter {
     --pool_.running_;
     ++pool_.handovers_;
     pool_.long_running_ -= long_jobs_;
-    pool_.fill_slots();
+    pool_.unlock_and_wake(lock, pool_.fill_slots());
   }
 
   void end_wait() override {
@@ -135,10 +133,10 @@ void ReaderPool::expect_long_jobs(const char* name, std::optional<model::Stage> 
 bool ReaderPool::try_submit(std::function<void()> job, os::WorkTicket ticket) {
   const auto now = os::WorkClock::now();
   {
-    std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     if (stopping_ || (threads_.empty() && !start_thread(/*permanent=*/false))) return false;
     if (jobs_.push(job, std::move(ticket), now)) {
-      fill_slots();
+      unlock_and_wake(lock, fill_slots());
       return true;
     }
   }
@@ -207,8 +205,7 @@ void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& 
   const auto begin = os::WorkClock::now();
   FairQueue::Job job = jobs_.pop(work, begin);
   if (worker != nullptr) worker->begin_job(work);
-  time_waits();
-  lock.unlock();
+  unlock_and_wake(lock, fill_slots());
   {
     const os::RunningJob running(work == model::WorkClass::kBackground ? background_ : *executor_);
     job.run();
@@ -218,6 +215,9 @@ void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& 
   lock.lock();
   if (worker != nullptr) taken = worker->end_job(taken);  // the queue moves at the pace of the slots
   jobs_.finished(job, taken);
+  if (worker == nullptr || resuming_ == 0) return;
+  unlock_and_wake(lock, {.for_slot = true});
+  lock.lock();
 }
 
 void ReaderPool::run(bool permanent) {
@@ -251,8 +251,7 @@ void ReaderPool::retire(std::unique_lock<std::mutex>& lock) {
   STATOR_ASSERT(self != threads_.end(), "a thread is listed until it retires");
   std::thread previous = std::exchange(retired_, std::move(*self));
   threads_.erase(self);
-  fill_slots();
-  lock.unlock();
+  unlock_and_wake(lock, fill_slots());
   if (previous.joinable()) previous.join();
 }
 
@@ -266,18 +265,20 @@ void ReaderPool::await_slot(std::unique_lock<std::mutex>& lock) {
   }
 }
 
-// Wakes one thread for a queued job. That one calls this again when it takes the job.
-void ReaderPool::fill_slots() {
+// Finds one thread for a queued job. That one calls this again when it takes the job.
+ReaderPool::Wakeups ReaderPool::fill_slots() {
   time_waits();
-  if (resuming_ != 0 && running_ < slots_) slot_freed_.notify_one();
-  if (can_start_job()) {
-    if (idle_ != 0) {
-      changed_.notify_one();
-    } else if (!stopping_ && threads_.size() < slots_ + limits_.waits_max) {
-      start_thread(/*permanent=*/false);
-    }
-  }
+  const Wakeups wakeups{.for_slot = resuming_ != 0 && running_ < slots_, .for_job = can_start_job() && idle_ != 0};
+  if (can_start_job() && idle_ == 0 && !stopping_ && threads_.size() < slots_ + limits_.waits_max)
+    start_thread(/*permanent=*/false);
   wake_reserve();
+  return wakeups;
+}
+
+void ReaderPool::unlock_and_wake(std::unique_lock<std::mutex>& lock, Wakeups wakeups) {
+  lock.unlock();
+  if (wakeups.for_slot) slot_freed_.notify_one();
+  if (wakeups.for_job) changed_.notify_one();
 }
 
 void ReaderPool::wake_reserve() {

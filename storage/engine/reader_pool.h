@@ -86,7 +86,13 @@ class ReaderPool {
   bool await_job(bool permanent, std::unique_lock<std::mutex>& lock);
   void retire(std::unique_lock<std::mutex>& lock);
   void await_slot(std::unique_lock<std::mutex>& lock);
-  void fill_slots();
+  // Threads are woken after the mutex is released. One that ran at once would otherwise only go to sleep again on the mutex.
+  struct Wakeups {
+    bool for_slot = false;
+    bool for_job = false;
+  };
+  [[nodiscard]] Wakeups fill_slots();
+  void unlock_and_wake(std::unique_lock<std::mutex>& lock, Wakeups wakeups);
   void time_waits();
   bool needs_reserve() const { return long_running_ >= slots_ && jobs_.size(model::WorkClass::kItem) != 0; }
   void wake_reserve();
