@@ -412,7 +412,6 @@ Result<SpaceId> ItemStore::allocate_space() {
 }
 
 Result<void> ItemStore::write_rows(SpaceId space, std::span<const RowChange> changes) {
-  std::lock_guard writing(write_mutex_);
   {
     std::lock_guard lock(mutex_);
     const auto found = references_.find(space);
@@ -422,8 +421,11 @@ Result<void> ItemStore::write_rows(SpaceId space, std::span<const RowChange> cha
   }
   StripedBatch rows(engine_->stripes());
   add_rows(rows, space, changes);
+  // LevelDB may hold this write for long. It has no lock meanwhile, so that the other partitions go on applying theirs.
+  auto written = engine_->write(rows);
+  std::lock_guard writing(write_mutex_);
   unsynced_ = true;
-  return engine_->write(rows);
+  return written;
 }
 
 void ItemStore::abandon_space(SpaceId space) {

@@ -2,6 +2,7 @@
 // uses; states keep their bytes.
 #include "storage/items/item_store.h"
 
+#include <future>
 #include <map>
 #include <random>
 
@@ -245,6 +246,25 @@ TEST_F(ItemStoreTest, ASnapshotInstallSwitchesSpacesAndTheOldOneGoes) {
   reopen();
   EXPECT_FALSE(items_->has_dropped_rows());
   EXPECT_GT(space(), fresh) << "space numbers are never used again";
+}
+
+TEST_F(ItemStoreTest, OthersApplyWhileAPieceOfASnapshotIsWritten) {
+  const SpaceId own = space(), fresh = space();
+  std::promise<void> writes, applied;
+  bool is_first = true;
+  files_.set_filter([&](FileCall call, const std::string& /*name*/) -> const char* {
+    if (call != FileCall::kAppend || !std::exchange(is_first, false)) return nullptr;
+    writes.set_value();
+    EXPECT_EQ(applied.get_future().wait_for(std::chrono::seconds(60)), std::future_status::ready);
+    return nullptr;
+  });
+  const std::vector<RowChange> piece{put("k", std::string(256 * 1024, 'x'))};
+  auto written = std::async(std::launch::async, [&] { return items_->write_rows(fresh, piece); });
+  writes.get_future().wait();
+  apply(a_, own, 1, {put("k", "1")});
+  applied.set_value();
+  EXPECT_TRUE(written.get().ok());
+  files_.set_filter(nullptr);
 }
 
 // A replica that was removed, and came back to this node as another one, is removed once more (what a start finds on disk is
