@@ -70,8 +70,11 @@ bool Leader::send_next_append(State& state, Peer& peer) {
   if (!in_memory) {
     if (progress.read_id != 0 || progress.read_failed) return false;
     progress.read_id = state.next_read_id++;
-    state.out.log_reads.push_back(
-        {progress.read_id, progress.next, state.log.cached_first() - 1, state.config.append_bytes_max});
+    const Index last = state.log.cached_first() - 1;
+    // What is written during the copy does not belong to it, or a paced learner might never catch up.
+    if (progress.next == 1) progress.copy_last = last;
+    const bool is_copy = !peer.voter && progress.next <= progress.copy_last;
+    state.out.log_reads.push_back({progress.read_id, progress.next, last, state.config.append_bytes_max, is_copy});
     return false;
   }
   std::vector<Entry> entries;

@@ -83,6 +83,7 @@ struct Progress {
   Index commit_sent = 0;     // the highest commit index it was told
   uint64_t read_id = 0;      // the LogRead under way for it; 0: none
   bool read_failed = false;  // the last one had no answer; wait for a tick
+  Index copy_last = 0;       // the last entry that was on disk when it began with an empty log
   std::variant<Probe, Replicate, SnapshotTransfer> state;
 
   Probe* probe() { return std::get_if<Probe>(&state); }

@@ -47,6 +47,8 @@ struct LogRead {
   Index first = 0;
   Index last = 0;
   size_t bytes_max = 0;
+  // The entries fill a new learner in place of a snapshot. No commit waits for them, so the read may be paced like one.
+  bool is_copy = false;
 };
 
 // Leader: send a peer the piece at `offset` of the snapshot stream `stream`, through Node::snapshot_chunk().

@@ -135,6 +135,8 @@ struct RowLoader : std::enable_shared_from_this<RowLoader> {
 
 constexpr uint64_t kWriteReservationBytes = uint64_t{1} << 20U;  // about the copies of one of the largest items
 constexpr size_t kLogReadBytesMax = size_t{1} << 20U;
+// For each byte. A partition's entries lie between those of the others, and the kernel reads those ahead too.
+constexpr os::WorkUnits kLogReadCost = 4;
 // Waiting writes count in the memory of requests only until their deadline, so a queue that is this far behind takes no more.
 constexpr std::chrono::seconds kWriteWaitMax{4};
 
@@ -272,7 +274,7 @@ void ReplicaDriver::end_turn() {
   turn_.is_awake = !replica_->resting();
   turn_.serves_alone = replica_->serves_alone();
   tell(turn_);
-  turn_.heard_leader = turn_.ticked = false;
+  turn_.has_leader_contact = turn_.ticked = false;
 }
 
 // --- inputs
@@ -376,7 +378,7 @@ void ReplicaDriver::handle(Step& step, uint64_t now) {
     services_.store.items().engine().stripe(0).tell_damage(lost);
     return fail(lost.text());
   }
-  turn_.heard_leader = !room || !room->is_paused();  // so that a paused follower stops serving reads
+  turn_.has_leader_contact = !room || !room->is_paused();  // so that a paused follower stops serving reads
   turn_.committed = std::max(turn_.committed, commit);
 }
 void ReplicaDriver::handle(PeerLost& lost, uint64_t now) {
@@ -733,7 +735,14 @@ void ReplicaDriver::count_memory() {
   }
 }
 
-void ReplicaDriver::read_log(const raft::LogRead& read) {
+void ReplicaDriver::read_log(raft::LogRead read) {
+  // A node that is rebuilt asks for the logs of all its partitions at once, which would take the whole disk from clients.
+  if (std::exchange(read.is_copy, false) && services_.snapshots) {
+    const auto log = services_.store.log().state(address_);
+    os::Pacer pacer(services_.snapshots->budget(), os::BackgroundClass::kRepair);
+    pacer.spend(kLogReadCost * std::min<uint64_t>({log ? log->bytes : 0, read.bytes_max, kLogReadBytesMax}));
+    if (!pacer.try_start([this, read, mailbox = mailbox_] { mailbox->push(Run{[this, read] { read_log(read); }}); })) return;
+  }
   if (!memory_) return start_log_read(read, nullptr);
   services_.memory->catch_up->reserve(kLogReadBytesMax, [this, read, mailbox = mailbox_](os::MemoryLeasePtr lease) {
     mailbox->push(Run{[this, read, lease = std::move(lease)] { start_log_read(read, lease); }});

@@ -84,7 +84,7 @@ struct Applied {
 // Only this event tells that the replica no longer serves alone, as when a second voter has joined. The partitions of a cluster
 // of one do not get it.
 struct TurnEnded {
-  bool heard_leader = false;  // in this turn
+  bool has_leader_contact = false;  // in this turn
   bool ticked = false;        // likewise
   raft::Index committed = 0;  // the highest commit index that it has, or that a leader has told
   bool is_voter = false;
@@ -183,7 +183,7 @@ class ReplicaDriver {
   void load(std::vector<cluster::RowLoad> loads);
   void load_rest(std::vector<cluster::RowLoad> loads);
   void load(cluster::RequestLoad load);
-  void read_log(const raft::LogRead& read);
+  void read_log(raft::LogRead read);
   void start_log_read(const raft::LogRead& read, const os::MemoryLeasePtr& lease);
   // Takes an input that would evaluate writes, if it has to wait for memory.
   bool defer(ReplicaInput& input);

@@ -436,6 +436,38 @@ TEST(Replication, ASlowFollowerCostsNoMemoryItIsFedFromDisk) {
   EXPECT_FALSE(lone.pump().empty_reads());
 }
 
+TEST(Replication, OnlyTheLogThatANewLearnerFindsOnDiskIsACopy) {
+  for (const bool is_learner : {true, false}) {
+    Config config = config_of(1);
+    config.cached_log_bytes_max = 100;
+    Lone lone(config, Lone::fresh(is_learner ? voters({1, 2}, {3}) : voters({1, 2, 3})));
+    lone.lead({2});
+    lone->peer_connection_lost(id(3));
+    const auto write_until = [&](Index last) {
+      while (lone->last_index() < last) {
+        ASSERT_TRUE(lone->propose(std::string(10, 'x')).ok());
+        lone.pump();
+        lone.acknowledge(2, lone->last_index());
+      }
+    };
+    write_until(50);
+    lone.step(3, 1, HeartbeatResponse{});
+    lone.pump();
+    Output out = lone.acknowledge(3, 0);
+    ASSERT_EQ(out.log_reads.size(), 1u);
+    const Index found = out.log_reads[0].last;
+    write_until(100);
+    for (Index next = 1; next <= found + 2; ++next) {
+      ASSERT_EQ(out.log_reads.size(), 1u);
+      const LogRead read = out.log_reads[0];
+      ASSERT_EQ(read.first, next);
+      EXPECT_EQ(read.is_copy, is_learner && next <= found) << next;
+      lone->log_loaded(read.id, {lone.disk().log.at(next)});
+      out = lone.acknowledge(3, next);
+    }
+  }
+}
+
 TEST(Replication, ARestartAppliesFromDiskWithinItsBound) {
   Config config = config_of(1);
   config.applying_bytes_max = 2;
