@@ -90,6 +90,7 @@ void PlanRules::count_changes(const Partition& partition, const Leadership& grou
     if (!place.late || place.leaving || !nodes_.contains(place.node) || raft::is_voter(group.members, place.id)) continue;
     ++nodes_[place.node].receiving;
     if (overdue) ++nodes_[place.node].receiving_overdue;
+    nodes_[place.node].is_rebuilding |= active && (!is_moving(partition) || has_replica_down(partition));
     if (const auto sender = nodes_.find(preferred_leader_node(partition)); active && sender != nodes_.end())
       ++sender->second.sending;
   }
@@ -138,7 +139,8 @@ Objection PlanRules::objection_to_leader(const PlanStep& step) const {
   if (step.purpose > Purpose::kVectors && !vectors_.has_room(step.to, partition.id)) return kVectorMemory;
   if (step.purpose > Purpose::kLoad && !loads_.may_even_leader(partition, preferred_leader_node(partition), step.to))
     return kMakesBusy;
-  return kNone;
+  // The copies keep its disk busy. Commits need not wait for a follower's syncs, but they do wait for the leader's.
+  return step.purpose == Purpose::kEvenness && nodes_.at(step.to).is_rebuilding ? kTooManyAtOnce : kNone;
 }
 
 Objection PlanRules::objection_to_timing(const PlanStep& step) const {
@@ -293,6 +295,7 @@ void PlanRules::accept(const PlanStep& step) {
   has_active_moves_ = true;
   ++nodes_.at(step.to).replicas;
   ++nodes_.at(step.to).receiving;
+  nodes_.at(step.to).is_rebuilding |= step.from == nullptr || has_replica_down(*step.partition);
   if (nodes_.contains(from)) --nodes_[from].replicas;
   if (const auto sender = nodes_.find(preferred_leader_node(*step.partition)); sender != nodes_.end()) ++sender->second.sending;
 }

@@ -46,6 +46,7 @@ class PlanRules {
     size_t receiving = 0;
     size_t receiving_overdue = 0;
     size_t sending = 0;
+    bool is_rebuilding = false;  // it receives a copy in place of a replica that is lost or down
   };
   struct Wait {
     PlanStep step;

@@ -127,6 +127,21 @@ TEST(Rebalance, ADeadNodesReplicasAreMadeAnewAndItComesBackEmpty) {
   EXPECT_NEAR(static_cast<double>(model.leaders(2)), 2.0, 1.0);
 }
 
+TEST(Rebalance, ANodeGetsNoLeadershipsForEvennessWhileItIsRebuilt) {
+  Model model("abc");
+  model.add_partitions(12);
+  model.sight.replace_dead_after_micros = 1'000'000;
+  model.dead = {3};
+  model.add_node("c");
+  for (int rounds = 0; model.replicas(4) < 12; ++rounds) {
+    ASSERT_LT(rounds, 100);
+    EXPECT_EQ(model.leaders(4), 0u) << rounds;
+    model.round();
+  }
+  model.settle();
+  EXPECT_EQ(model.leaders(4), 4u);
+}
+
 TEST(Rebalance, WithoutASpareNodeADeadOneIsWaitedFor) {
   Model model("abc");
   model.add_partitions(3);
