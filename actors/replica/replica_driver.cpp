@@ -135,8 +135,6 @@ struct RowLoader : std::enable_shared_from_this<RowLoader> {
 
 constexpr uint64_t kWriteReservationBytes = uint64_t{1} << 20U;  // about the copies of one of the largest items
 constexpr size_t kLogReadBytesMax = size_t{1} << 20U;
-// For each byte. A partition's entries lie between those of the others, and the kernel reads those ahead too.
-constexpr os::WorkUnits kLogReadCost = 4;
 // Waiting writes count in the memory of requests only until their deadline, so a queue that is this far behind takes no more.
 constexpr std::chrono::seconds kWriteWaitMax{4};
 
@@ -736,12 +734,12 @@ void ReplicaDriver::count_memory() {
 }
 
 void ReplicaDriver::read_log(raft::LogRead read) {
-  // A node that is rebuilt asks for the logs of all its partitions at once, which would take the whole disk from clients.
-  if (std::exchange(read.is_copy, false) && services_.snapshots) {
+  // A node that is rebuilt asks for the logs of all its partitions at once, which would take the whole disk from clients. Group 0
+  // does not wait, because a node cannot serve without it.
+  if (std::exchange(read.is_copy, false) && address_.partition && services_.snapshots) {
     const auto log = services_.store.log().state(address_);
-    os::Pacer pacer(services_.snapshots->budget(), os::BackgroundClass::kRepair);
-    pacer.spend(kLogReadCost * std::min<uint64_t>({log ? log->bytes : 0, read.bytes_max, kLogReadBytesMax}));
-    if (!pacer.try_start([this, read, mailbox = mailbox_] { mailbox->push(Run{[this, read] { read_log(read); }}); })) return;
+    const auto start = [this, read, mailbox = mailbox_] { mailbox->push(Run{[this, read] { read_log(read); }}); };
+    return services_.snapshots->pace_log_read(std::min<uint64_t>(log ? log->bytes : 0, kLogReadBytesMax), start);
   }
   if (!memory_) return start_log_read(read, nullptr);
   services_.memory->catch_up->reserve(kLogReadBytesMax, [this, read, mailbox = mailbox_](os::MemoryLeasePtr lease) {

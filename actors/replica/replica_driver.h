@@ -85,8 +85,8 @@ struct Applied {
 // of one do not get it.
 struct TurnEnded {
   bool has_leader_contact = false;  // in this turn
-  bool ticked = false;        // likewise
-  raft::Index committed = 0;  // the highest commit index that it has, or that a leader has told
+  bool ticked = false;              // likewise
+  raft::Index committed = 0;        // the highest commit index that it has, or that a leader has told
   bool is_voter = false;
   model::ReplicaId leader = {};
   bool is_awake = false;
@@ -101,8 +101,8 @@ struct Closed {
   const storage::PartitionState& state;
 };
 }  // namespace event
-using ReplicaEvent = std::variant<event::RoleChanged, event::ServingChanged, event::StateChanged, event::Applied, event::TurnEnded,
-                                  event::Failed, event::Closed>;
+using ReplicaEvent = std::variant<event::RoleChanged, event::ServingChanged, event::StateChanged, event::Applied,
+                                  event::TurnEnded, event::Failed, event::Closed>;
 
 // All calls come from the thread that runs the replica's turn, one at a time.
 class ReplicaOwner {

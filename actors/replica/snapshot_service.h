@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -71,6 +72,14 @@ class SnapshotService {
     --aside_;
   }
 
+  // For a stored log that is sent in place of a snapshot. Calls `start`, on any thread, once the budget allows the read. The reads
+  // of all replicas are charged one after the other, so that a snapshot's piece waits behind one of them at most.
+  void pace_log_read(uint64_t bytes, std::function<void()> start) {
+    std::unique_lock lock(mutex_);
+    log_reads_.emplace_back(bytes, std::move(start));
+    if (log_reads_.size() == 1) pay_for_log_reads(lock);
+  }
+
   // On the snapshots' thread: whether what comes may be written. A copy stops before clients' writes would be refused.
   bool has_room() const { return !disk_ || disk_->stage_after(0) == cluster::DiskStage::kAmple; }
 
@@ -80,6 +89,23 @@ class SnapshotService {
   uint64_t window_bytes() const { return window_bytes_ / static_cast<uint64_t>(std::max(receivers_.use_count() - 1, 1L)); }
 
  private:
+  // `is_paid` concerns the first read. A read stays in the queue until it has started, so only one thread is in this loop.
+  void pay_for_log_reads(std::unique_lock<std::mutex>& lock, bool is_paid = false) {
+    const auto resume = [this] {
+      std::unique_lock resumed(mutex_);
+      pay_for_log_reads(resumed, /*is_paid=*/true);
+    };
+    for (; !log_reads_.empty(); log_reads_.pop_front()) {
+      const auto [bytes, start] = log_reads_.front();
+      lock.unlock();
+      os::Pacer pacer(std::exchange(is_paid, false) ? nullptr : budget_, os::BackgroundClass::kRepair);
+      pacer.spend(os::units_to_read(0, bytes));
+      if (!pacer.try_start(resume)) return;
+      start();
+      lock.lock();
+    }
+  }
+
   static constexpr size_t kJobsMax = 10'000;  // a piece a replica, coming or going
   static constexpr size_t kAsideMax = 4;
 
@@ -92,6 +118,7 @@ class SnapshotService {
   bool sending_ = false;                        // by mutex_
   size_t aside_ = 0;                            // by mutex_
   std::vector<std::function<void()>> waiting_;  // by mutex_: at most one a replica and turn
+  std::deque<std::pair<uint64_t, std::function<void()>>> log_reads_;  // by mutex_: one for each learner and term at most
   storage::ReaderPool thread_{1, kJobsMax};
 };
 

@@ -306,5 +306,23 @@ TEST_F(ReplicaSnapshotsTest, EitherSideStopsInTheMiddle) {
   expect_equal();
 }
 
+TEST(SnapshotService, APieceWaitsBehindOneReadOfALogAtMost) {
+  os::BackgroundBudget budget;
+  SnapshotService service(nullptr, storage::kSnapshotWindowBytesMax, &budget);
+  os::Pacer piece(&budget, os::BackgroundClass::kRepair);
+  std::atomic<int> started{0};
+  std::atomic<bool> is_piece_paid{false};
+  service.pace_log_read(10'000'000, [&] {
+    service.pace_log_read(10'000'000, [&] { ++started; });
+    service.pace_log_read(uint64_t{1} << 50U, [&] { ++started; });  // It would take days to pay for this one.
+    piece.spend(10'000'000);
+    if (piece.try_start([&] { is_piece_paid = true; })) is_piece_paid = true;
+    ++started;
+  });
+  EXPECT_TRUE(eventually([&] { return is_piece_paid && started >= 2; }));
+  budget.stop();
+  EXPECT_EQ(started, 2);
+}
+
 }  // namespace
 }  // namespace stator::actors
