@@ -2,7 +2,6 @@
 #include "api/internal/expire_item.h"
 
 #include "api/operations/items/index_changes.h"
-#include "model/assert.h"
 #include "model/expiry.h"
 
 namespace stator::api {
@@ -59,10 +58,6 @@ Evaluation ExpireItem::evaluate(const model::Table& table, const ItemView& items
   }
   effects.rows.push_back({model::RowKind::kTtl, expire.expiry, std::nullopt});
   return effects;
-}
-
-void ExpireItem::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "no client hears of it");
 }
 
 }  // namespace stator::api

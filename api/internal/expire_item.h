@@ -4,7 +4,7 @@
 // node. Pure.
 #pragma once
 
-#include "api/operation.h"
+#include "api/internal/internal_operation.h"
 
 namespace stator::api {
 
@@ -18,16 +18,13 @@ struct ExpireItemRequest : Request {
   uint32_t seconds = 0;  // what it says
 };
 
-class ExpireItem final : public ItemOperation {
+class ExpireItem final : public InternalWrite {
  public:
   std::string_view name() const override { return "ExpireItem"; }
   const Shape& input() const override;
-  bool writes() const override { return true; }
-  bool consistent(const Request&) const override { return true; }
   Result<std::string> key(const model::Table& table, const Request& request) const override;
   Evaluation evaluate(const model::Table& table, const ItemView& items, const Request& request,
                       model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;

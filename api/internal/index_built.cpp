@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "api/operations/shared/common.h"
-#include "model/assert.h"
 
 namespace stator::api {
 namespace {
@@ -44,10 +43,6 @@ Evaluation IndexBuilt::evaluate(const TableView& tables, const Request& request,
   effects.answer = TableAnswer{*table, {}};
   effects.tables.push_back(std::move(change));
   return effects;
-}
-
-void IndexBuilt::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "no client hears of it");
 }
 
 }  // namespace stator::api

@@ -6,11 +6,11 @@
 #include <memory>
 #include <string>
 
-#include "api/operation.h"
+#include "api/internal/internal_operation.h"
 
 namespace stator::api {
 
-class IndexBuilt final : public TableOperation {
+class IndexBuilt final : public Internal<TableOperation> {
  public:
   constexpr explicit IndexBuilt(bool whole) : whole_(whole) {}
   std::string_view name() const override { return whole_ ? "IndexBuilt" : "IndexBegun"; }
@@ -18,7 +18,6 @@ class IndexBuilt final : public TableOperation {
   bool writes() const override { return true; }
   // Changes nothing where the table, or the index, is gone, or it was told before.
   Evaluation evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
   std::shared_ptr<Request> request(const model::Table& table, uint16_t index, model::PartitionId partition) const;
 

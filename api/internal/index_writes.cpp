@@ -2,7 +2,6 @@
 #include "api/internal/index_writes.h"
 
 #include "api/operations/shared/common.h"
-#include "model/assert.h"
 #include "model/size.h"
 
 namespace stator::api {
@@ -50,10 +49,6 @@ Evaluation IndexWrite::evaluate(const model::Table& table, const ItemView& items
   return effects;
 }
 
-void IndexWrite::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "no client hears of it");
-}
-
 // --- several ---
 
 const std::vector<RequestPtr>& IndexWrites::parts(const Request& request) const {
@@ -66,9 +61,5 @@ Result<void> IndexWrites::check_keys(const Request&, const std::vector<std::stri
 }
 
 Result<Answer> IndexWrites::combine(const Request&, BatchAnswer parts) const { return Answer(std::move(parts)); }
-
-void IndexWrites::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "no client hears of it");
-}
 
 }  // namespace stator::api

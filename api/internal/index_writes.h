@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "api/answer.h"
-#include "api/operation.h"
+#include "api/internal/internal_operation.h"
 
 namespace stator::api {
 
@@ -29,16 +29,13 @@ struct IndexWriteRequest : Request {
   model::Stamp sent;
 };
 
-class IndexWrite final : public ItemOperation {
+class IndexWrite final : public InternalWrite {
  public:
   std::string_view name() const override { return "IndexWrite"; }
   const Shape& input() const override;
-  bool writes() const override { return true; }
-  bool consistent(const Request&) const override { return true; }
   Result<std::string> key(const model::Table& table, const Request& request) const override;
   Evaluation evaluate(const model::Table& table, const ItemView& items, const Request& request,
                       model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
@@ -49,7 +46,7 @@ struct IndexWritesRequest : Request {
   std::vector<RequestPtr> parts;  // IndexWriteRequests
 };
 
-class IndexWrites final : public BatchOperation {
+class IndexWrites final : public Internal<BatchOperation> {
  public:
   std::string_view name() const override { return "IndexWrites"; }
   const Shape& input() const override;
@@ -58,7 +55,6 @@ class IndexWrites final : public BatchOperation {
                           const std::vector<model::TableId>& tables) const override;
   // Each part's answer or error, as it is.
   Result<Answer> combine(const Request& request, BatchAnswer parts) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;

@@ -1,8 +1,6 @@
 // How the operations on a journal are routed.
 #include "api/internal/journal_operations.h"
 
-#include "model/assert.h"
-
 namespace stator::api {
 namespace {
 
@@ -30,10 +28,6 @@ Result<std::string> JournalOperation::key(const model::Table& table, const Reque
 
 Evaluation JournalOperation::evaluate(const model::Table&, const ItemView&, const Request&, model::Stamp) const {
   return consistency_is_changing().error;  // partitions use cluster/regions/journal_rows.h instead
-}
-
-void JournalOperation::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "clients do not call it");
 }
 
 std::shared_ptr<JournalRequest> new_journal_request(JournalRequest::Kind kind, std::string_view table, model::TableId journal) {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/operation.h"
+#include "api/internal/internal_operation.h"
 
 namespace stator::api {
 
@@ -38,18 +38,15 @@ struct JournalRequest : Request {
   std::vector<model::RowWrite> rows;
 };
 
-class JournalOperation final : public ItemOperation {
+class JournalOperation final : public InternalWrite {
  public:
   explicit constexpr JournalOperation(std::string_view name) : name_(name) {}
 
   std::string_view name() const override { return name_; }
   const Shape& input() const override;
-  bool writes() const override { return true; }
-  bool consistent(const Request&) const override { return true; }
   Result<std::string> key(const model::Table& table, const Request& request) const override;
   Evaluation evaluate(const model::Table& table, const ItemView& items, const Request& request,
                       model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;

@@ -3,7 +3,6 @@
 
 #include "api/operations/items/index_changes.h"
 #include "api/operations/shared/common.h"
-#include "model/assert.h"
 #include "model/item_record.h"
 
 namespace stator::api {
@@ -84,10 +83,6 @@ Evaluation RegionWrite::evaluate(const model::Table& table, const ItemView& item
   return Answer(ItemAnswer{});
 }
 
-void RegionWrite::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "clients do not call it");
-}
-
 const Shape& RegionWrites::input() const { return kRegionWritesInput; }
 
 Result<std::shared_ptr<Request>> RegionWrites::read(const json::Value&) const { return not_json(); }
@@ -101,10 +96,6 @@ Result<void> RegionWrites::check_keys(const Request&, const std::vector<std::str
 }
 
 Result<Answer> RegionWrites::combine(const Request&, BatchAnswer parts) const { return Answer(std::move(parts)); }
-
-void RegionWrites::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "clients do not call it");
-}
 
 Result<uint32_t> acknowledged_conflicts(const BatchAnswer& answer) {
   uint32_t conflicts = 0;

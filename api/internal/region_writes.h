@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/answer.h"
-#include "api/operation.h"
+#include "api/internal/internal_operation.h"
 
 namespace stator::api {
 
@@ -28,17 +28,14 @@ struct RegionWriteRequest : Request {
 
 // An answer acknowledges the row. So does the error kReplicatedWriteConflict, which says that the sender's own write lost
 // against another region's. After any other error the row must be sent again.
-class RegionWrite final : public ItemOperation {
+class RegionWrite final : public InternalWrite {
  public:
   std::string_view name() const override { return "RegionWrite"; }
   const Shape& input() const override;
-  bool writes() const override { return true; }
-  bool consistent(const Request&) const override { return true; }
   Result<std::string> key(const model::Table& table, const Request& request) const override;
   // Requires a view that shows tombstones.
   Evaluation evaluate(const model::Table& table, const ItemView& items, const Request& request,
                       model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
@@ -53,7 +50,7 @@ struct RegionWritesRequest : Request {
 };
 
 // It has no JSON form: api/wire/region_writes_wire.h has its encoding.
-class RegionWrites final : public BatchOperation {
+class RegionWrites final : public Internal<BatchOperation> {
  public:
   std::string_view name() const override { return "RegionWrites"; }
   const Shape& input() const override;
@@ -62,7 +59,6 @@ class RegionWrites final : public BatchOperation {
                           const std::vector<model::TableId>& tables) const override;
   // Each part's answer or error, unchanged.
   Result<Answer> combine(const Request& request, BatchAnswer parts) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;

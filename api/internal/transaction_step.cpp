@@ -55,10 +55,6 @@ Evaluation LockedItem::evaluate(const model::Table&, const ItemView&, const Requ
   return internal_error("A locked item is changed by a step of a transaction").error;
 }
 
-void LockedItem::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "no client receives it");
-}
-
 // --- a step ---
 
 const std::vector<RequestPtr>& TransactionStep::parts(const Request& request) const { return step_of(request).parts; }
@@ -69,10 +65,6 @@ Result<void> TransactionStep::check_keys(const Request&, const std::vector<std::
 }
 
 Result<Answer> TransactionStep::combine(const Request&, BatchAnswer parts) const { return Answer(std::move(parts)); }
-
-void TransactionStep::write_answer(const Request&, const Answer&, json::Writer&) const {
-  STATOR_ASSERT(false, "no client receives it");
-}
 
 Result<RequestPtr> TransactionStep::planned(const RequestPtr& request, const FindTable& tables) {
   const TransactionStepRequest& step = step_of(*request);

@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "api/answer.h"
-#include "api/operation.h"
+#include "api/internal/internal_operation.h"
 
 namespace stator::api {
 
@@ -104,23 +104,20 @@ struct LockedItemRequest : Request {
   std::string key;
 };
 
-class LockedItem final : public ItemOperation {
+class LockedItem final : public InternalWrite {
  public:
   std::string_view name() const override { return "LockedItem"; }
   const Shape& input() const override;
-  bool writes() const override { return true; }
-  bool consistent(const Request&) const override { return true; }
   Result<std::string> key(const model::Table& table, const Request& request) const override;
   Evaluation evaluate(const model::Table& table, const ItemView& items, const Request& request,
                       model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
 };
 extern const LockedItem kLockedItem;
 
-class TransactionStep final : public BatchOperation {
+class TransactionStep final : public Internal<BatchOperation> {
  public:
   std::string_view name() const override { return "TransactionStep"; }
   const Shape& input() const override;
@@ -128,7 +125,6 @@ class TransactionStep final : public BatchOperation {
   Result<void> check_keys(const Request& request, const std::vector<std::string>& keys,
                           const std::vector<model::TableId>& tables) const override;
   Result<Answer> combine(const Request& request, BatchAnswer parts) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
   // What was read, with its parts: statements are planned by the tables that this node knows.
   static Result<RequestPtr> planned(const RequestPtr& step, const FindTable& tables);
