@@ -55,7 +55,6 @@ CopyResult<> check_followed_stream(const TableState& source) {
   return model::Failure("--follow needs the new items, but " + problem + " with the view type NEW_IMAGE or NEW_AND_OLD_IMAGES");
 }
 
-// Settings that cost money, or name things that exist only at the source.
 // Every description has a warm throughput, so only one that exceeds what `owner` gets in any case counts as a setting.
 // `owner` is a table or a global index.
 bool has_raised_warm_throughput(const TemplateNode& owner) {
@@ -70,6 +69,7 @@ bool has_raised_warm_throughput(const TemplateNode& owner) {
          exceeds("WriteUnitsPerSecond", "WriteCapacityUnits", initial.write_units);
 }
 
+// Settings that cost money, or name things that exist only at the source.
 std::vector<std::string> settings_left_behind(const TableState& source) {
   const TemplateNode& table = source.table;
   std::vector<std::string> left;

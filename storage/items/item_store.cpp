@@ -421,7 +421,7 @@ Result<void> ItemStore::write_rows(SpaceId space, std::span<const RowChange> cha
   }
   StripedBatch rows(engine_->stripes());
   add_rows(rows, space, changes);
-  // LevelDB may hold this write for long. It has no lock meanwhile, so that the other partitions go on applying theirs.
+  // LevelDB may hold this write for long, and other partitions need write_mutex_ to apply theirs.
   auto written = engine_->write(rows);
   std::lock_guard writing(write_mutex_);
   unsynced_ = true;

@@ -217,7 +217,7 @@ class ItemStore {
   mutable AppliedRows applied_rows_;
   std::function<void(const ApplyBatch&)> watcher_;
   std::mutex sync_mutex_;                // one sync at a time; before write_mutex_
-  mutable std::mutex write_mutex_;       // one writer at a time; before the others
+  mutable std::mutex write_mutex_;       // one writer of partitions at a time; before the others
   mutable std::mutex write_back_mutex_;  // for take() and written() of applied_rows_
   mutable std::mutex mutex_;
   std::unordered_map<PartitionId, Held> held_;        // by mutex_

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include "model/assert.h"
 #include "model/key.h"
 #include "model/row_range.h"
 #include "storage/items/item_store.h"

@@ -9,7 +9,7 @@
 
 namespace stator::api {
 
-class RecordOperation final : public TableOperation {
+class RecordOperation : public TableOperation {
  public:
   using Reader = Result<std::shared_ptr<Request>> (*)(const json::Value& body);
   using Evaluator = Evaluation (*)(const TableView& tables, const Request& request, model::Stamp stamp);

@@ -1,4 +1,4 @@
-// How the answers that are made whole by evaluation become the body. Pure.
+// Responses whose whole JSON is made by the evaluation, and the operations that need no table for that. Pure.
 #pragma once
 
 #include <variant>

@@ -6,7 +6,6 @@
 
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/past_streams.h"
-#include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/stream_request.h"
 #include "api/shapes/stream_shapes.h"
 #include "api/shapes/table_shapes.h"
@@ -37,13 +36,7 @@ struct Listed {
   auto operator<=>(const Listed&) const = default;
 };
 
-}  // namespace
-
-constinit const ListStreams kListStreams;
-
-const Shape& ListStreams::input() const { return kListStreamsInput; }
-
-Result<std::shared_ptr<Request>> ListStreams::read(const json::Value& body) const {
+Result<std::shared_ptr<Request>> read_list_streams(const json::Value& body) {
   auto request = std::make_shared<ListStreamsRequest>();
   request->table_name = read_text(body, "TableName").value_or("");
   if (auto valid = validate(kListStreamsOwnInput, body); !valid) return Failure(std::move(valid).error());
@@ -62,7 +55,7 @@ Result<std::shared_ptr<Request>> ListStreams::read(const json::Value& body) cons
   return std::shared_ptr<Request>(std::move(request));
 }
 
-Evaluation ListStreams::evaluate(const TableView& tables, const Request& request, model::Stamp now) const {
+Evaluation evaluate_list_streams(const TableView& tables, const Request& request, model::Stamp now) {
   const auto& list = static_cast<const ListStreamsRequest&>(request);
   const Listed after{list.after_table, list.after_label};
   std::vector<Listed> found;
@@ -115,8 +108,8 @@ Evaluation ListStreams::evaluate(const TableView& tables, const Request& request
   return Answer(std::move(answer));
 }
 
-void ListStreams::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
-  write_static_answer(answer, out);
-}
+}  // namespace
+
+constinit const ListStreams kListStreams("ListStreams", kListStreamsInput, false, read_list_streams, evaluate_list_streams);
 
 }  // namespace stator::api

@@ -2,10 +2,9 @@
 // fresh replica of group 0. Source: API_streams_ListStreams. Pure.
 #pragma once
 
-#include <optional>
 #include <string>
 
-#include "api/operation.h"
+#include "api/operations/shared/record_operation.h"
 
 namespace stator::api {
 
@@ -22,19 +21,11 @@ struct ListStreamsRequest : Request {
   bool lists_expired = false;  // kExpiredStreamsMember
 };
 
-class ListStreams final : public TableOperation {
+class ListStreams final : public RecordOperation {
  public:
-  std::string_view name() const override { return "ListStreams"; }
+  using RecordOperation::RecordOperation;
   bool of_streams() const override { return true; }
-  const Shape& input() const override;
-  bool writes() const override { return false; }
-  Evaluation evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const override;
-  void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
-
- protected:
-  Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
 };
-
 extern const ListStreams kListStreams;
 
 }  // namespace stator::api

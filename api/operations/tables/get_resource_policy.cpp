@@ -1,5 +1,4 @@
-// GetResourcePolicy: no table has a policy, which the service says by PolicyNotFoundException. Evaluated by
-// any fresh replica of group 0. Source: API_GetResourcePolicy. Pure.
+// GetResourcePolicy: evaluated by any fresh replica of group 0. Source: API_GetResourcePolicy. Pure.
 #include "api/operations/shared/tags.h"
 #include "api/operations/tables/table_operations.h"
 

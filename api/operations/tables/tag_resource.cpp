@@ -53,11 +53,9 @@ Evaluation evaluate_tag_resource(const TableView& tables, const Request& request
 }
 
 // The service answers with no body at all.
-void write_tag_resource_response(const Request&, const Answer&, json::Writer&) {}
-
 }  // namespace
 
 constinit const RecordOperation kTagResource("TagResource", kInput, true, read_tag_resource, evaluate_tag_resource,
-                                             write_tag_resource_response);
+                                             write_empty_response);
 
 }  // namespace stator::api

@@ -45,11 +45,9 @@ Evaluation evaluate_untag_resource(const TableView& tables, const Request& reque
 }
 
 // The service answers with no body at all.
-void write_untag_resource_response(const Request&, const Answer&, json::Writer&) {}
-
 }  // namespace
 
 constinit const RecordOperation kUntagResource("UntagResource", kInput, true, read_untag_resource, evaluate_untag_resource,
-                                               write_untag_resource_response);
+                                               write_empty_response);
 
 }  // namespace stator::api

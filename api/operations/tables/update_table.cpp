@@ -252,20 +252,6 @@ Result<void> apply_encryption(const TableView& tables, const UpdateTableRequest&
   return {};
 }
 
-}  // namespace
-
-Evaluation update_this_region(const TableView& tables, UpdateTableRequest request, model::Stamp stamp) {
-  request.this_region_only = true;
-  return kUpdateTable.evaluate(tables, request, stamp);
-}
-
-std::string for_this_region(std::string body) {
-  json::prepend_member(kThisRegionOnlyMember, "yes", body);
-  return body;
-}
-
-namespace {
-
 Result<std::shared_ptr<Request>> read_update_table(const json::Value& body) {
   auto request = std::make_shared<UpdateTableRequest>();
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
@@ -361,5 +347,15 @@ void write_update_table_response(const Request& request, const Answer& answer, j
 
 constinit const RecordOperation kUpdateTable("UpdateTable", kInput, true, read_update_table, evaluate_update_table,
                                              write_update_table_response);
+
+Evaluation update_this_region(const TableView& tables, UpdateTableRequest request, model::Stamp stamp) {
+  request.this_region_only = true;
+  return kUpdateTable.evaluate(tables, request, stamp);
+}
+
+std::string for_this_region(std::string body) {
+  json::prepend_member(kThisRegionOnlyMember, "yes", body);
+  return body;
+}
 
 }  // namespace stator::api
