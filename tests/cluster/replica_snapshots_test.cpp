@@ -308,6 +308,7 @@ TEST_F(ReplicaSnapshotsTest, EitherSideStopsInTheMiddle) {
 
 TEST(SnapshotService, APieceWaitsBehindOneReadOfALogAtMost) {
   os::BackgroundBudget budget;
+  budget.update({.late = 100, .all = 100});  // Without late clients, nothing waits.
   SnapshotService service(nullptr, storage::kSnapshotWindowBytesMax, &budget);
   os::Pacer piece(&budget, os::BackgroundClass::kRepair);
   std::atomic<int> started{0};
