@@ -737,9 +737,15 @@ void ReplicaDriver::read_log(raft::LogRead read) {
   // A node that is rebuilt asks for the logs of all its partitions at once, which would take the whole disk from clients. Group 0
   // does not wait, because a node cannot serve without it.
   if (std::exchange(read.is_copy, false) && address_.partition && services_.snapshots) {
+    paced_reads_.push_back(read);
+    if (paced_reads_.size() > 1) return;  // Raft asks again after each lost connection, which must not lengthen the queue.
     const auto log = services_.store.log().state(address_);
-    const auto start = [this, read, mailbox = mailbox_] { mailbox->push(Run{[this, read] { read_log(read); }}); };
-    return services_.snapshots->pace_log_read(std::min<uint64_t>(log ? log->bytes : 0, kLogReadBytesMax), start);
+    const uint64_t entry_bytes = log ? log->bytes / std::max<uint64_t>(log->last - log->base.index, 1) : 0;
+    const auto start = [this] {
+      for (const raft::LogRead& paced : std::exchange(paced_reads_, {})) read_log(paced);
+    };
+    return services_.snapshots->pace_log_read(std::min<uint64_t>(entry_bytes * (read.last + 1 - read.first), kLogReadBytesMax),
+                                              [start, mailbox = mailbox_] { mailbox->push(Run{start}); });
   }
   if (!memory_) return start_log_read(read, nullptr);
   services_.memory->catch_up->reserve(kLogReadBytesMax, [this, read, mailbox = mailbox_](os::MemoryLeasePtr lease) {

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <functional>
 #include <list>
 #include <memory>
 #include <span>
@@ -218,6 +217,7 @@ class ReplicaDriver {
   std::deque<storage::Submission> stalled_log_;  // the committer's queue was full
   std::deque<std::pair<storage::ApplyBatch, storage::Applied>> stalled_apply_;
   std::vector<cluster::PersistWork> held_;  // behind an install
+  std::vector<raft::LogRead> paced_reads_;  // they wait for the background budget, as one
   ReplicaSnapshots snapshots_;
   uint64_t submitted_id_ = 0;  // the newest persist id that went to the committer's queue
   storage::ChangesId old_changes_;  // of before the install under way

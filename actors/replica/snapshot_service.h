@@ -72,8 +72,8 @@ class SnapshotService {
     --aside_;
   }
 
-  // For a stored log that is sent in place of a snapshot. Calls `start`, on any thread, once the budget allows the read. The reads
-  // of all replicas are charged one after the other, so that a snapshot's piece waits behind one of them at most.
+  // For a stored log that is sent in place of a snapshot. Calls `start`, on any thread, once the budget allows the read. The
+  // reads of all replicas are charged one after the other, so that a snapshot's piece waits behind one of them at most.
   void pace_log_read(uint64_t bytes, std::function<void()> start) {
     std::unique_lock lock(mutex_);
     log_reads_.emplace_back(bytes, std::move(start));
@@ -118,7 +118,7 @@ class SnapshotService {
   bool sending_ = false;                        // by mutex_
   size_t aside_ = 0;                            // by mutex_
   std::vector<std::function<void()>> waiting_;  // by mutex_: at most one a replica and turn
-  std::deque<std::pair<uint64_t, std::function<void()>>> log_reads_;  // by mutex_: one for each learner and term at most
+  std::deque<std::pair<uint64_t, std::function<void()>>> log_reads_;  // by mutex_: one for each replica at most
   storage::ReaderPool thread_{1, kJobsMax};
 };
 

@@ -25,7 +25,6 @@ size_t AppliedRows::Generation::position_of(const std::string_view& key, size_t 
 }
 
 const AppliedRows::ValueView* AppliedRows::Generation::find(std::string_view key) const {
-  if (rows_.empty()) return nullptr;
   const Entry* entry = slots_[position_of(key, std::hash<std::string_view>{}(key))].entry;
   return entry == nullptr ? nullptr : &entry->value;
 }

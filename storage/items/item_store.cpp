@@ -16,7 +16,6 @@ namespace stator::storage {
 
 namespace {
 
-
 // A row's key in memory that is reused from row to row.
 class RowKey {
  public:

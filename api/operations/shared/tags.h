@@ -39,6 +39,6 @@ Result<std::vector<std::string>> read_tag_keys(const json::Value& list);
 // "Number of Tags exceed the current limit ...".
 Failure too_many_tags();
 
-inline void write_empty_response(const Request&, const Answer&, json::Writer&) {}
+inline void write_empty_response(const Request&, const Answer&, json::Writer&) {}  // as the service does for tags
 
 }  // namespace stator::api

@@ -52,7 +52,6 @@ Evaluation evaluate_tag_resource(const TableView& tables, const Request& request
   });
 }
 
-// The service answers with no body at all.
 }  // namespace
 
 constinit const RecordOperation kTagResource("TagResource", kInput, true, read_tag_resource, evaluate_tag_resource,

@@ -44,7 +44,6 @@ Evaluation evaluate_untag_resource(const TableView& tables, const Request& reque
   });
 }
 
-// The service answers with no body at all.
 }  // namespace
 
 constinit const RecordOperation kUntagResource("UntagResource", kInput, true, read_untag_resource, evaluate_untag_resource,
