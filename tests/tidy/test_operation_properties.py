@@ -8,7 +8,7 @@ API = pathlib.Path(__file__).resolve().parents[2] / "api"
 
 def test_every_operation_is_registered():
     headers = "".join(path.read_text() for path in API.rglob("*.h"))
-    bases = dict(re.findall(r"class (\w+)(?: final)? : public (?:\w+::)?(\w+)", headers))
+    bases = dict(re.findall(r"class (\w+)(?: final)? : public (?:\w+::)?(?:Internal<)?(\w+)", headers))
 
     def is_operation(name):
         return name == "Operation" or (name in bases and is_operation(bases[name]))
