@@ -459,7 +459,8 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
   for (raft::SnapshotPiece& piece : out.snapshot_pieces) snapshots_.store(std::move(piece));
   if (!out.loads.empty()) load(std::move(out.loads));
   for (cluster::RequestLoad& wanted : out.request_loads) load(std::move(wanted));
-  for (const raft::LogRead& read : out.log_reads) read_log(read);
+  for (const raft::LogRead& read : out.log_reads)  // Group 0 is not paced, because a node cannot serve without it.
+    read.is_copy && address_.partition && services_.snapshots ? pace_log_read(read) : read_log(read);
   for (cluster::Token token : out.reads) start_read(token);
   for (cluster::Answered& answered : out.answers) answer(std::move(answered));
   if (out.cut_log) cut_log(*out.cut_log);
@@ -733,20 +734,20 @@ void ReplicaDriver::count_memory() {
   }
 }
 
-void ReplicaDriver::read_log(raft::LogRead read) {
-  // A node that is rebuilt asks for the logs of all its partitions at once, which would take the whole disk from clients. Group 0
-  // does not wait, because a node cannot serve without it.
-  if (std::exchange(read.is_copy, false) && address_.partition && services_.snapshots) {
-    paced_reads_.push_back(read);
-    if (paced_reads_.size() > 1) return;  // Raft asks again after each lost connection, which must not lengthen the queue.
-    const auto log = services_.store.log().state(address_);
-    const uint64_t entry_bytes = log ? log->bytes / std::max<uint64_t>(log->last - log->base.index, 1) : 0;
-    const auto start = [this] {
-      for (const raft::LogRead& paced : std::exchange(paced_reads_, {})) read_log(paced);
-    };
-    return services_.snapshots->pace_log_read(std::min<uint64_t>(entry_bytes * (read.last + 1 - read.first), kLogReadBytesMax),
-                                              [start, mailbox = mailbox_] { mailbox->push(Run{start}); });
-  }
+// A node that is rebuilt asks for the logs of all its partitions at once, which would take the whole disk from clients.
+void ReplicaDriver::pace_log_read(const raft::LogRead& read) {
+  paced_reads_.push_back(read);
+  if (paced_reads_.size() > 1) return;  // Raft asks again after each lost connection, which must not lengthen the queue.
+  const auto log = services_.store.log().state(address_);
+  const uint64_t entry_bytes = log ? log->bytes / std::max<uint64_t>(log->last - log->base.index, 1) : 0;
+  const auto start = [this] {
+    for (const raft::LogRead& paced : std::exchange(paced_reads_, {})) read_log(paced);
+  };
+  services_.snapshots->pace_log_read(std::min<uint64_t>(entry_bytes * (read.last + 1 - read.first), kLogReadBytesMax),
+                                     [start, mailbox = mailbox_] { mailbox->push(Run{start}); });
+}
+
+void ReplicaDriver::read_log(const raft::LogRead& read) {
   if (!memory_) return start_log_read(read, nullptr);
   services_.memory->catch_up->reserve(kLogReadBytesMax, [this, read, mailbox = mailbox_](os::MemoryLeasePtr lease) {
     mailbox->push(Run{[this, read, lease = std::move(lease)] { start_log_read(read, lease); }});

@@ -182,7 +182,8 @@ class ReplicaDriver {
   void load(std::vector<cluster::RowLoad> loads);
   void load_rest(std::vector<cluster::RowLoad> loads);
   void load(cluster::RequestLoad load);
-  void read_log(raft::LogRead read);
+  void pace_log_read(const raft::LogRead& read);
+  void read_log(const raft::LogRead& read);
   void start_log_read(const raft::LogRead& read, const os::MemoryLeasePtr& lease);
   // Takes an input that would evaluate writes, if it has to wait for memory.
   bool defer(ReplicaInput& input);

@@ -77,7 +77,7 @@ class SnapshotService {
   void pace_log_read(uint64_t bytes, std::function<void()> start) {
     std::unique_lock lock(mutex_);
     log_reads_.emplace_back(bytes, std::move(start));
-    if (log_reads_.size() == 1) pay_for_log_reads(lock);
+    if (log_reads_.size() == 1) pay_for_log_reads(std::move(lock));
   }
 
   // On the snapshots' thread: whether what comes may be written. A copy stops before clients' writes would be refused.
@@ -89,21 +89,25 @@ class SnapshotService {
   uint64_t window_bytes() const { return window_bytes_ / static_cast<uint64_t>(std::max(receivers_.use_count() - 1, 1L)); }
 
  private:
-  // `is_paid` concerns the first read. A read stays in the queue until it has started, so only one thread is in this loop.
-  void pay_for_log_reads(std::unique_lock<std::mutex>& lock, bool is_paid = false) {
-    const auto resume = [this] {
-      std::unique_lock resumed(mutex_);
-      pay_for_log_reads(resumed, /*is_paid=*/true);
-    };
-    for (; !log_reads_.empty(); log_reads_.pop_front()) {
-      const auto [bytes, start] = log_reads_.front();
+  // A read stays in the queue until it has started, so only one thread at a time pays or starts.
+  void pay_for_log_reads(std::unique_lock<std::mutex> lock) {
+    for (; !log_reads_.empty(); lock = start_first_log_read()) {
+      const uint64_t bytes = log_reads_.front().first;
       lock.unlock();
-      os::Pacer pacer(std::exchange(is_paid, false) ? nullptr : budget_, os::BackgroundClass::kRepair);
+      os::Pacer pacer(budget_, os::BackgroundClass::kRepair);
       pacer.spend(os::units_to_read(0, bytes));
-      if (!pacer.try_start(resume)) return;
-      start();
-      lock.lock();
+      if (!pacer.try_start([this] { pay_for_log_reads(start_first_log_read()); })) return;
     }
+  }
+  // Returns the lock under which the read has left the queue.
+  std::unique_lock<std::mutex> start_first_log_read() {
+    std::unique_lock lock(mutex_);
+    const std::function<void()> start = std::move(log_reads_.front().second);
+    lock.unlock();
+    start();
+    lock.lock();
+    log_reads_.pop_front();
+    return lock;
   }
 
   static constexpr size_t kJobsMax = 10'000;  // a piece a replica, coming or going
