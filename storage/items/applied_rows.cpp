@@ -25,6 +25,7 @@ size_t AppliedRows::Generation::position_of(const std::string_view& key, size_t 
 }
 
 const AppliedRows::ValueView* AppliedRows::Generation::find(std::string_view key) const {
+  if (rows_.empty()) return nullptr;  // Without writes, a get need not hash its key.
   const Entry* entry = slots_[position_of(key, std::hash<std::string_view>{}(key))].entry;
   return entry == nullptr ? nullptr : &entry->value;
 }
@@ -51,7 +52,8 @@ AppliedRows::Generation::Entry& AppliedRows::Generation::find_or_add(std::string
   return *slot.entry;
 }
 
-void AppliedRows::Generation::put(std::string_view key, std::optional<std::string>&& value) {
+template <typename Text>
+void AppliedRows::Generation::put(std::string_view key, std::optional<Text> value) {
   Entry& entry = find_or_add(key);
   bytes_ -= std::exchange(entry.large, {}).size();
   if (!value) {
@@ -111,7 +113,7 @@ AppliedRows::Generations AppliedRows::freeze(const std::function<void()>& look_a
     size_t copied_bytes = 0;
     for (auto generation = first; generation != frozen_.end(); ++generation) {
       for (const Generation::Entry& row : (*generation)->rows_) {
-        whole->put(row.key, std::optional<std::string>(row.value));
+        whole->put(row.key, row.value);
         copied_bytes += row.value ? row.value->size() : 0;
       }
     }

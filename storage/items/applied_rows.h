@@ -61,7 +61,8 @@ class AppliedRows {
     // Returns the position of the key's slot, or of the free one that it would take.
     size_t position_of(const std::string_view& key, size_t hash) const;
     Entry& find_or_add(std::string_view key);
-    void put(std::string_view key, std::optional<std::string>&& value);
+    template <typename Text>  // a string, which is moved if it is large, or a view
+    void put(std::string_view key, std::optional<Text> value);
     std::span<char> allocate(size_t size);
 
     std::pmr::monotonic_buffer_resource arena_;
