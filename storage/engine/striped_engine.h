@@ -79,10 +79,6 @@ class StripedEngine {
   // The free disk space less what the stripes that compact at the same time may need; 0 if they might run out, which would fail
   // the engine. `dead_bytes` says how much of a stripe's tables every compaction would drop.
   uint64_t spare_bytes(const std::function<uint64_t(size_t stripe)>& dead_bytes = nullptr) const;
-  // Whether spare_bytes() is above 0. It calls `dead_bytes`, which may be slow, only if there is no room otherwise.
-  bool has_room(const std::function<uint64_t(size_t stripe)>& dead_bytes) const {
-    return spare_bytes() > 0 || spare_bytes(dead_bytes) > 0;
-  }
   // Whether the store has grown so much that the next start would give new table files larger blocks.
   bool would_choose_larger_blocks() const;
   // See CompactionScheduler::spread_writes_until().

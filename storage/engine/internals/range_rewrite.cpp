@@ -72,11 +72,11 @@ uint64_t RangeRewrite::bytes() const { return bytes_of_ranges(engine_, ranges_);
 
 // Deleting a table is the way out of a full disk, so its own size must not stand in the way.
 bool RangeRewrite::has_room() const {
-  if (deleted_ != Deleted::kAll) return engine_.spare_bytes() > 0;
-  return engine_.has_room([this](size_t number) {
+  const auto dead_bytes = [this](size_t number) {
     const Engine& stripe = engine_.stripe(number);
     return dead_bytes_of_deleted(stripe.levels(), bytes_of_ranges(stripe, ranges_));
-  });
+  };
+  return engine_.spare_bytes() > 0 || (deleted_ == Deleted::kAll && engine_.spare_bytes(dead_bytes) > 0);
 }
 
 // Any older snapshot makes LevelDB keep deleted rows. Faster scans are not worth that a transfer is given up.

@@ -52,8 +52,9 @@ TableDiscard::StripeSurvey TableDiscard::survey(size_t stripe) const {
 
 // A compaction copies a discarded block if it finds that in the cache.
 bool TableDiscard::has_room(const std::function<uint64_t(size_t)>& dead_bytes) {
-  if (!engine_.has_room(dead_bytes)) return false;
-  if (engine_.spare_bytes() == 0 && !std::exchange(has_emptied_cache_, true)) engine_.empty_block_cache();
+  if (engine_.spare_bytes() > 0) return true;
+  if (engine_.spare_bytes(dead_bytes) == 0) return false;
+  if (!std::exchange(has_emptied_cache_, true)) engine_.empty_block_cache();
   return true;
 }
 
