@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <set>
 
 #include "api/json_fields.h"
@@ -60,7 +59,7 @@ CopyResult<> check_followed_stream(const TableState& source) {
 bool has_raised_warm_throughput(const TemplateNode& owner) {
   const model::WarmThroughput initial = api::effective_warm(model::BillingMode::kPayPerRequest, {}, {});
   const auto units = [&](const char* group, const char* field) {
-    return std::strtoull(owner[group][field].text.c_str(), nullptr, 10);
+    return model::to_number<uint64_t>(owner[group][field].text).value_or(0);
   };
   const auto exceeds = [&](const char* field, const char* provisioned, uint64_t least) {
     return units("WarmThroughput", field) > std::max<uint64_t>(least, units("ProvisionedThroughput", provisioned));
