@@ -58,8 +58,8 @@ void expect_scales(const ScaleCosts& small, const ScaleCosts& large) {
   expect_growth_at_most(1.3, "a put", small.put.mean, large.put.mean);
   // A report lists the sender's peers, and some jobs visit each of them.
   expect_growth_at_most(1.3 + growth / 10, "an idle second", small.idle.mean, large.idle.mean);
-  // Each new leader sends its report to all. In a small cluster one report covers several of the new tables.
-  expect_growth_at_most(2, "a new table", small.table.mean, large.table.mean);
+  // Each new leader sends its report, which lists its peers, to all. In a small cluster one report covers several new tables.
+  expect_growth_at_most(1.8 + growth / 10, "a new table", small.table.mean, large.table.mean);
   expect_growth_at_most(1.3, "a failure", small.failure.mean, large.failure.mean);
   // Each move makes its leader report to all nodes, and the moves leave little idle time to average that out.
   expect_growth_at_most(1.3 + growth / 10, "a replacement", small.replacement.mean, large.replacement.mean);
