@@ -29,6 +29,9 @@ enum class ErrorCause : uint16_t {
 
   // Causes of ServiceUnavailable.
   kTailMemory = 30,  // a live tail dropped a page because responses take too much memory
+
+  // Of any temporary error of a write: its earlier attempts have not taken effect either (api/write_outcome.h).
+  kNoAttemptApplied = 40,
 };
 
 }  // namespace stator::api

@@ -210,7 +210,6 @@ struct StatementRun {
   PageProgress read;              // by the pages before it
   std::optional<Answer> answer;   // so far; the whole one where there are no steps
   bool doubtful = false;          // part of it is refused for what the tables are: to be planned anew where that may be old news
-  bool ends_page = false;         // the page ends with the step under way, because further ones would outlast the request
 };
 
 class StatementOperation : public Operation {

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -144,6 +145,9 @@ struct Restore {
   bool operator==(const Restore&) const = default;
 };
 
+// The server's own table in which transactions claim their tokens. No client can name it, and it has no items.
+inline constexpr std::string_view kTokenTableName = "stator://tokens";
+
 struct Table {
   // These are large, so they are compiled once, in table.cpp.
   Table();
@@ -193,8 +197,11 @@ struct Table {
   const Stream* client_stream() const;
   // Whether the stream that is on keeps items as they were before a change.
   bool keeps_old_images() const { return stream() && (delivered || shows_old_image(stream()->view)); }
+  bool holds_tokens() const { return name == kTokenTableName; }
   // Clients do not see it.
-  bool hidden() const { return index_of || deleted != Stamp{} || journal || (replication && replication->witness()); }
+  bool hidden() const {
+    return index_of || deleted != Stamp{} || journal || holds_tokens() || (replication && replication->witness());
+  }
   const LocalIndex* find_local(std::string_view index) const;    // null: there is none of the name
   const GlobalIndex* find_global(std::string_view index) const;  // of both kinds, as `global_indexes` is
   const GlobalIndex* find_global(uint16_t number) const;

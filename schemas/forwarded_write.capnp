@@ -18,6 +18,7 @@ struct ForwardedWrite {
     batch @6 :List(Action);       # the parts of a BatchWriteItem that belong to this partition
     step @7 :Step;
   }
+  attempt @8 :UInt8;              # as in Forward
 
   struct Action {
     kind @0 :Kind;
@@ -106,6 +107,7 @@ struct ForwardedWrite {
     voucherReplica @11 :UInt64;   # as in Forward, for a step that only reads
     voucherTerm @12 :UInt64;
     handlesConflicts @13 :Bool;
+    claim @14 :UInt64;            # from log format 14 on
 
     struct Lock {
       table @0 :Data;

@@ -92,6 +92,9 @@ struct ReportProtections {
   known @4 :Text;
 }
 
+# From log format 14 on. The response is the table.
+struct CreateTokenTable {}
+
 struct PurgeDeleted {
   table @0 :Text;                  # the hidden name of a deleted table; empty: the documents that outlive tables
 }

@@ -65,6 +65,7 @@ struct UnparsedStep {
   statements @13 :Bool;            # that request is an ExecuteTransaction
   clientRequest @14 :Data;
   handlesConflicts @15 :Bool;
+  claim @16 :UInt64;
 }
 
 struct UnparsedStepLock {

@@ -39,6 +39,7 @@ struct Forward {
   # In a consistent read: the sender's replica of the partition, and its term after the read began (raft::ReadVoucher).
   voucherReplica @18 :UInt64;
   voucherTerm @19 :UInt64;
+  attempt @22 :UInt8;           # which of the client's attempts this is, from 1; 0: not known
 }
 
 struct Answered {

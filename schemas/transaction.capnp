@@ -27,6 +27,14 @@ struct TransactionRecord {
   digest @2 :Data;            # of the client's request, where it has a token
   locks @3 :List(LockName);   # of the other partitions: perhaps not committed there yet
   givenUp @4 :List(Data);     # attempts, and calls of clients, that must not be committed any more
+  # From log format 14 on (cluster/transactions/token_claims.h):
+  revoked @5 :UInt64;         # claims on the token up to this stamp decide nothing here any more
+  claim @6 :Claim;            # only in the table of tokens, where a record has nothing else but `changed`
+
+  struct Claim {
+    home @0 :LockName;        # the first item of the request that has the token; `at` names the claim
+    begun @1 :UInt64;         # when that request arrived, by its coordinator's clock
+  }
 }
 
 struct LockName {

@@ -46,6 +46,7 @@ api::Result<std::shared_ptr<PartitionCall>> forwarded_call(const cluster::Forwar
   call->id = forward.request_id;
   call->remember = true;
   call->repeated = forward.repeated;
+  call->attempt = forward.attempt;
   call->applied_min = forward.applied_min;
   call->voucher = forward.voucher;
   call->trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());

@@ -168,6 +168,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
                    SearchServices{options.search_threads, p.storage.vectors.get()});
   p.router->set_full_disks([&p](model::NodeId node) { return p.view.verdict_of(node).has(cluster::Impairment::kDiskFull); });
   p.router->set_memory(*p.storage.memory);
+  p.router->transactions().set_node(*this);
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter(), p.idle_members);
   p.graphs.emplace(p.view, *p.storage.vectors);
   p.keeper.emplace(p.view, p.storage, p.health, p.agreement, *p.reports, *p.graphs, options.triggers.guard);

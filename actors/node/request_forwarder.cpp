@@ -26,10 +26,8 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   if (left.count() <= 0 || !call.body)
     return done(cluster::ForwardAnswer{api::not_leading("The deadline passed before the leader was asked"), 0});
   if (call.trace) {
-    if (call.trace->is_abandoned(now) && call.properties().droppable) {
-      const bool repeated = call.repeated && call.writes();
-      return done({api::Failure(shed_work(*storage_.readers, call.ticket(), model::ShedReason::kAbandoned, repeated))});
-    }
+    if (call.trace->is_abandoned(now) && call.properties().droppable)
+      return done({api::Failure(shed_work(*storage_.readers, call.ticket(), model::ShedReason::kAbandoned))});
     call.trace->enter(model::RequestPhase::kForwarding, now);
   }
   const bool planned = call.request->planned_from != nullptr;
@@ -37,14 +35,12 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
     return done(cluster::ForwardAnswer{
         api::service_unavailable("The node that leads the item's partition knows no PartiQL yet: it has to be upgraded", 1000),
         0});
-  if (call.is_step() && call.step().phase == api::TransactionPhase::kInquire &&
-      view_.peers.of(to)->lacks(cluster::kReadsInquiries))
-    return done(cluster::ForwardAnswer{api::unknown_operation(), 0});
   cluster::Forward out;
   out.partition = call.partition;
   out.part = call.part;
   out.request_id = call.id;
   out.repeated = call.repeated;
+  out.attempt = call.attempt;
   out.applied_min = call.applied_min;
   out.voucher = call.voucher;
   if (call.trace && call.properties().work != model::WorkClass::kItem) reads_.sending(to, call.trace, out);

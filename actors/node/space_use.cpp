@@ -67,6 +67,7 @@ std::map<SpaceOwner, net::TableSpace> space_by_owner(const ClusterView& view, co
   std::map<SpaceOwner, net::TableSpace> owners;
   std::optional<Holds> holds;
   for (const auto& [name, table] : state.tables) {
+    if (table.holds_tokens()) continue;
     net::TableSpace& space = owners[space_owner_of(table)];
     uint64_t& changes = is_kept_for_archive(view, state, table, holds) ? space.unarchived_bytes : space.stream_bytes;
     for (const cluster::Partition* partition : state.partitions_of(table.id)) {
@@ -120,7 +121,7 @@ bool enforce_space_limits(const ClusterView& view, bool had_limits) {
     const model::Table* table = partition == nullptr ? nullptr : state->find(partition->table);
     // A restore would wait for its indexes forever, and nobody could delete its items meanwhile.
     const model::Table* base = table != nullptr && table->index_of ? state->find(table->index_of->table) : nullptr;
-    const bool exempt = table == nullptr || (base != nullptr && base->restore);
+    const bool exempt = table == nullptr || table->holds_tokens() || (base != nullptr && base->restore);
     held.port->room()->set_limit_message(exempt ? "" : over_limit_message(owners.at(space_owner_of(*table))));
   }
   return has_limits;

@@ -35,6 +35,7 @@ struct PartitionCall {
   cluster::RequestId id{};
   bool remember = false;  // the same id may come again: it is applied once
   bool repeated = false;  // an earlier attempt under the same id may still come
+  uint8_t attempt = 0;    // as in net::CallContext
   bool refreshed = false;  // item operations: as in Router::route(), where it has to be routed anew
   std::chrono::steady_clock::time_point deadline;
   std::shared_ptr<const std::string> body;  // the client's; for forwarding

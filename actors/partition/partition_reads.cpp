@@ -64,10 +64,6 @@ api::BatchAnswer read_batch_parts(const PartitionCall& call, const StoreView& vi
   return parts;
 }
 
-cluster::LockedRead::LockRows lock_rows_of(const StoreView& view) {
-  return [&view](std::string_view key) { return view.row(model::RowKind::kLock, key); };
-}
-
 }  // namespace
 
 std::vector<std::string> keys_that_may_be_locked(const PartitionCall& call, uint64_t filter) {
@@ -84,29 +80,26 @@ std::vector<std::string> keys_that_may_be_locked(const PartitionCall& call, uint
   return keys;
 }
 
-api::Result<std::unique_ptr<cluster::LockedRead>> find_locks(const model::Table& table, const std::vector<std::string>& keys,
-                                                             const StoreView& view) {
-  auto read = std::make_unique<cluster::LockedRead>();
+api::Result<cluster::LockedRead> find_locks(const model::Table& table, const std::vector<std::string>& keys,
+                                            const cluster::LockedRead* earlier, const StoreView& view) {
+  const auto lock_rows = [&view](std::string_view key) { return view.row(model::RowKind::kLock, key); };
+  if (earlier != nullptr) return earlier->remaining(table, lock_rows);
+  cluster::LockedRead read;
   for (const std::string& key : keys) {
-    if (auto found = read->find_lock(table, key, lock_rows_of(view)); !found.ok()) return api::Failure(std::move(found.error()));
+    if (auto found = read.find_lock(table, key, lock_rows); !found.ok()) return api::Failure(std::move(found.error()));
   }
-  if (read->inquiries().empty()) read.reset();
   return read;
 }
 
-api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, const cluster::LockedRead* locked,
-                                        Throttle& throttle, const std::optional<Throttle::Read>& charged, LoadMeter& load,
-                                        const NodeMemory& memory) {
-  std::optional<cluster::LockedRead::View> past_locks;
-  if (locked != nullptr) past_locks.emplace(*locked, view, lock_rows_of(view));
-  const api::ItemView& items = past_locks ? static_cast<const api::ItemView&>(*past_locks) : view;
+api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, Throttle& throttle,
+                                        const std::optional<Throttle::Read>& charged, LoadMeter& load, const NodeMemory& memory) {
   // Reads that were admitted together may find the memory taken by the first ones.
   if (call.forwarded_bytes != 0 && memory.requests->is_full() && !is_result_required(call)) return no_request_memory();
   const auto item = [&](const api::Request& request, std::string_view key) -> api::Result<api::ItemAnswer> {
     if (charged) {
       if (auto refused = throttle.refuse(*charged, key)) return api::Failure(std::move(*refused));
     }
-    auto response = held_item(memory, call, read_item(request, key, *call.table, items));
+    auto response = held_item(memory, call, read_item(request, key, *call.table, view));
     if (charged && response.ok()) throttle.take(*charged, key, response->capacity.read_units, load);
     return response;
   };
@@ -117,7 +110,7 @@ api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreVi
       return api::Answer(std::move(*answer));
     }
     case api::OperationKind::kPage: {
-      if (!charged) return read_page_part(call, items, memory);
+      if (!charged) return read_page_part(call, view, memory);
       const auto& part = std::get<cluster::PagePart>(call.part);
       const auto& request = static_cast<const api::PageRequest&>(*call.request);
       const std::string_view key = request.condition_on_keys() != nullptr ? part.range.from : std::string_view();
@@ -125,7 +118,7 @@ api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreVi
       if (part.before.scanned_count == 0) {
         if (auto refused = throttle.refuse(*charged, key)) return api::Failure(std::move(*refused));
       }
-      auto page = read_page_part(call, items, memory);
+      auto page = read_page_part(call, view, memory);
       if (!page.ok()) return page;
       throttle.take(*charged, key, api::added_read_units(request, std::get<api::PageAnswer>(*page), part.position), load);
       return page;

@@ -1,7 +1,6 @@
 // Evaluates a get, or one partition's part of a page or a batch, within the limits on throughput and memory.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,14 +15,13 @@ namespace stator::actors {
 
 // The keys of the items that a client reads consistently and one by one, as far as Locks::filter() says that they may be locked.
 std::vector<std::string> keys_that_may_be_locked(const PartitionCall& call, uint64_t filter);
-// Finds the locks on these items. The result is null if there is nothing to inquire about.
-api::Result<std::unique_ptr<cluster::LockedRead>> find_locks(const model::Table& table, const std::vector<std::string>& keys,
-                                                             const StoreView& view);
+// Finds the locks on these items, or those that an `earlier` look has found and that are still there.
+api::Result<cluster::LockedRead> find_locks(const model::Table& table, const std::vector<std::string>& keys,
+                                            const cluster::LockedRead* earlier, const StoreView& view);
 
-// A get that fails has consumed nothing, so it can be repeated. `locked` is null unless the read has inquired about locks.
-api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, const cluster::LockedRead* locked,
-                                        Throttle& throttle, const std::optional<Throttle::Read>& charged, LoadMeter& load,
-                                        const NodeMemory& memory);
+// A get that fails has consumed nothing, so it can be repeated.
+api::Result<api::Answer> read_partition(const PartitionCall& call, const StoreView& view, Throttle& throttle,
+                                        const std::optional<Throttle::Read>& charged, LoadMeter& load, const NodeMemory& memory);
 
 // What the call holds while it reads. The items of gets and batches are counted as they come.
 StoreView::Keeps kept_by_read(const PartitionCall& call);

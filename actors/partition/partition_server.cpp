@@ -23,6 +23,11 @@ namespace {
 
 constexpr size_t kWaitingSearchesPerThread = 512;
 
+// A read that has met a lock waits so long for its home. It then looks whether the lock has ended, and otherwise asks once more.
+constexpr std::chrono::seconds kFirstInquiryTimeout{1};
+// It gives up so long before its deadline, so that its error reaches the node that has the client.
+constexpr std::chrono::milliseconds kLastInquiryMargin{300};
+
 // By this node's clock (api/internal/index_writes.h).
 bool has_stale_entries(const PartitionCall& call, model::Stamp read) {
   return call.table->index_of && read.micros + api::kIndexWriteMicrosMax < wall_clock_micros();
@@ -140,6 +145,9 @@ std::optional<api::Failure> refusal_of_write(const PartitionPort& port) {
   return api::Failure(index_backlog_is_full());
 }
 
+// Then only the replica may refuse the write, once it has looked for the id.
+bool may_be_done(const PartitionCall& write) { return write.repeated && write.remembered_id(0); }
+
 using WrittenPart = std::variant<api::ItemAnswer, api::Error>;
 
 api::Result<api::Answer> answer_of_writes(std::vector<WrittenPart> parts) {
@@ -226,7 +234,7 @@ void PartitionServer::serve_items(const Routes& routes, PartitionPort& port, con
     const bool needs_confirmation = call->is_default_read() ? !port.has_applied(call->applied_min) : call->consistent();
     return port.read(needs_confirmation, read_job(port, call, std::move(done)), batch);
   }
-  if (auto refused = refusal_of_write(port)) return done(std::move(*refused));
+  if (auto refused = may_be_done(*call) ? std::nullopt : refusal_of_write(port)) return done(std::move(*refused));
   done = port.upkeep()->after_indexes(std::move(done));
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, port, call, std::move(done), batch);
   write(routes, port, *call,
@@ -287,13 +295,19 @@ void PartitionServer::serve_search(PartitionPort& port, ReadCall search) {
 
 void PartitionServer::write(const Routes& routes, PartitionPort& port, const PartitionCall& call, WriteCall write,
                             RequestBatch* batch) {
+  write.attempt = call.attempt;
+  if (auto refused = may_be_done(call) ? refusal_of_write(port) : std::nullopt)
+    write.refusal = std::make_shared<const api::Error>(std::move(refused->error));
   if (!call.table || !call.table->strong()) [[likely]] {
     if (!write.ticket.trace) write.ticket = queued_ticket(call);
     return port.write(std::move(write), batch);
   }
   if (!std::holds_alternative<cluster::action::ClientWrite>(write.action)) return write.done(api::consistency_is_changing());
   if (!port.leads()) return write.done(api::not_leading("This replica does not lead its partition"));
-  if (auto refused = port.room()->refuse_in_journal(0)) return write.done(api::Failure(std::move(*refused)));
+  if (auto refused = port.room()->refuse_in_journal(0)) {
+    if (!may_be_done(call)) return write.done(api::Failure(std::move(*refused)));
+    write.refusal = std::make_shared<const api::Error>(std::move(*refused));
+  }
   if (auto running = check_journal(*call.table); !running) return write.done(api::Failure(std::move(running).error()));
   const bool in_batch = call.operation().kind() == api::OperationKind::kBatch;
   write.ticket = {};  // the journal has its own deadline
@@ -415,6 +429,7 @@ struct PartitionServer::ItemsRead {
   bool synced = false;
   bool needs_disk = false;
   std::unique_ptr<cluster::LockedRead> locked = nullptr;  // null unless it has met locks
+  enum class Inquiry : uint8_t { kFirst, kFailed, kLast } inquiry = Inquiry::kFirst;
 
   void operator()(const api::Error* error) {
     if (error) return done(api::Failure(*error));
@@ -423,7 +438,7 @@ struct PartitionServer::ItemsRead {
     if (!held->holds(*call)) return done(api::not_leading("The item belongs to another partition since a split"));
     if (held->strong.load(std::memory_order_acquire) && !synced && must_see_other_regions(*call)) [[unlikely]]
       return done(api::consistency_is_changing());
-    if (lock_filter != 0 && !locked && stops_at_locks(lock_filter)) [[unlikely]] return;
+    if ((locked ? inquiry == Inquiry::kFailed : lock_filter != 0) && stops_at_locks(lock_filter)) [[unlikely]] return;
     auto answer = evaluate();
     if (!answer) return start_again_on_disk();
     // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
@@ -457,59 +472,70 @@ struct PartitionServer::ItemsRead {
 
   // Returns false if the items can be read now. Otherwise the read has failed, or goes on elsewhere.
   bool stops_at_locks(uint64_t filter) {
-    const std::vector<std::string> keys = keys_that_may_be_locked(*call, filter);
-    if (keys.empty()) return false;
+    const std::vector<std::string> keys = locked ? std::vector<std::string>() : keys_that_may_be_locked(*call, filter);
+    if (!locked && keys.empty()) return false;
     StoreView view(server.items_, partition, space);
     prepare(view);
-    auto found = find_locks(*call->table, keys, view);
+    auto found = find_locks(*call->table, keys, locked.get(), view);
     if (view.take_miss()) {
       start_again_on_disk();
     } else if (!found.ok()) {
       done(api::Failure(std::move(found.error())));
-    } else if (*found) {
-      locked = std::move(*found);
-      inquire();
     } else {
-      return false;
+      if (locked) inquiry = Inquiry::kLast;
+      if (found->steps().empty()) return false;
+      locked = std::make_unique<cluster::LockedRead>(std::move(*found));
+      send_steps();
     }
     return true;
   }
 
-  void inquire() {
+  void send_steps() {
     using Responses = std::vector<std::optional<api::Result<api::Answer>>>;
     if (call->trace) call->trace->enter(model::RequestPhase::kReplication, os::WorkClock::now());
     const LockServices& services = server.locks_;
-    const std::vector<cluster::LockedRead::Inquiry> inquiries = locked->inquiries();  // a copy, as the read may end first
-    const auto gathered = std::make_shared<Gather<Responses::value_type>>(
-        inquiries.size(), [read = std::move(*this)](const Responses& responses) mutable { read.inquired(responses); });
-    for (size_t i = 0; i < inquiries.size(); ++i)
-      services.inquire(inquiries[i].names, [gathered, i](api::Result<api::Answer> said) { gathered->set(i, std::move(said)); });
+    auto deadline = call->deadline - kLastInquiryMargin;
+    if (inquiry == Inquiry::kFirst) deadline = std::min(deadline, std::chrono::steady_clock::now() + kFirstInquiryTimeout);
+    const std::vector<cluster::LockedRead::Step> steps = locked->steps();  // a copy, as the read may end first
+    const auto gathered =
+        std::make_shared<Gather<Responses::value_type>>(steps.size(), [read = std::move(*this)](Responses all) mutable {
+          cluster::LockedRead::Responses responses;
+          for (auto& response : all) responses.push_back(std::move(*response));
+          read.on_responses(responses);
+        });
+    for (size_t i = 0; i < steps.size(); ++i)
+      services.send(steps[i], deadline, [gathered, i](api::Result<api::Answer> said) { gathered->set(i, std::move(said)); });
   }
 
-  void inquired(const std::vector<std::optional<api::Result<api::Answer>>>& responses) {
-    for (size_t i = 0; i < responses.size(); ++i) {
-      if (auto taken = locked->on_response(i, *responses[i]); !taken.ok()) return done(api::Failure(std::move(taken.error())));
+  void on_responses(const cluster::LockedRead::Responses& responses) {
+    const bool has_failed = !locked->on_responses(responses).ok();
+    if (has_failed && inquiry == Inquiry::kLast) {
+      server.locks_.count_unresolved();
+      return done(api::service_unavailable(
+          "A transaction has locked the item, and its outcome cannot be learned now; retry, or read without ConsistentRead", 50));
     }
+    if (has_failed) inquiry = Inquiry::kFailed;
+    if (!has_failed && !locked->steps().empty()) return send_steps();
     const RoutesPtr routes = server.locks_.routes();
     PartitionPort* port = routes ? routes->port(partition) : nullptr;
     if (port == nullptr || port->held() != held) return done(api::not_leading("The replica was closed during the read"));
-    const bool confirms = locked->needs_confirmation();
+    const bool confirms = has_failed || locked->needs_confirmation();
     confirms ? port->read(true, next_job()) : port->read_here(next_job());
   }
 
   // Returns nothing if the item is not in memory.
   std::optional<api::Result<api::Answer>> evaluate() const {
     const bool searches = call->is_search();
-    const auto* page = searches || locked ? nullptr : std::get_if<cluster::PagePart>(&call->part);
+    const auto* page = searches ? nullptr : std::get_if<cluster::PagePart>(&call->part);
     StoreView view = page != nullptr ? StoreView::as_of_now(server.items_, partition, space, page->range)
                                      : StoreView(server.items_, partition, space, server.vectors_);
     prepare(view);
     if (searches) return search_partition(*call, view, *held, server.stopping_);
     const std::optional<Throttle::Read> charged = server.throttle_.charged_read(*call);
-    auto response = read_partition(*call, view, locked.get(), server.throttle_, charged, held->load, *server.memory_);
+    auto response = read_partition(*call, view, server.throttle_, charged, held->load, *server.memory_);
     if (view.take_miss()) return std::nullopt;
     // Without a snapshot, the rows of the other half may have gone during a long wait.
-    if ((locked || (!is_page() && (needs_disk || call->keys.size() > 1))) && !held->holds(*call))
+    if (!is_page() && (needs_disk || call->keys.size() > 1) && !held->holds(*call))
       return api::Result<api::Answer>(api::not_leading("The partition has split during the read"));
     if (response.ok() && !call->properties().internal) held->load.count_read(*call, *response, charged && charged->limited);
     return response;

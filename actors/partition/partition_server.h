@@ -10,6 +10,7 @@
 #include "actors/partition/strong_access.h"
 #include "actors/partition/throttle.h"
 #include "actors/replica/node_memory.h"
+#include "cluster/transactions/locked_read.h"
 #include "net/gateway/dispatcher.h"
 #include "storage/items/item_store.h"
 
@@ -26,8 +27,10 @@ struct SearchServices {
 
 // What a consistent read needs from the router when it meets a lock.
 struct LockServices {
-  std::function<void(const std::shared_ptr<const api::TransactionNames>&, net::Done)> inquire;  // as Transactions::inquire()
+  // As Transactions::step_for_read().
+  std::function<void(const cluster::LockedRead::Step&, std::chrono::steady_clock::time_point deadline, net::Done)> send;
   std::function<RoutesPtr()> routes;
+  std::function<void()> count_unresolved;
 };
 
 class PartitionServer {

@@ -5,6 +5,7 @@
 //             │         └───────────┼─ the partition remembers the request's id: its outcome is the answer
 //             └─ outcome unknown ───┘
 #include "actors/regions/journal_service.h"
+#include "api/write_outcome.h"
 #include "cluster/wire/request_wire.h"
 
 namespace stator::actors {
@@ -78,7 +79,10 @@ void JournalService::evaluate(const WritePtr& write, raft::Index applied) {
     auto* encoded = result.ok() ? std::get_if<api::StaticAnswer>(&*result) : nullptr;
     encoded ? self->propose(write, std::move(encoded->json), applied) : self->finish(write, std::move(result));
   };
-  write->partition->get()->write({cluster::item_action(std::move(request), entry.key), entry.request_id, std::move(evaluated)});
+  WriteCall call{cluster::item_action(std::move(request), entry.key), entry.request_id, std::move(evaluated)};
+  call.attempt = write->call.attempt;
+  call.refusal = write->call.refusal;
+  write->partition->get()->write(std::move(call));
 }
 
 void JournalService::propose(const WritePtr& write, std::string entry, raft::Index applied) {
@@ -103,7 +107,7 @@ void JournalService::propose(const WritePtr& write, std::string entry, raft::Ind
 
 // Every error but a 500 says that nothing was done.
 void JournalService::fail(const WritePtr& write, api::Error error) {
-  if (write->in_doubt) return finish(write, api::internal_error("The write's outcome is unknown: " + error.message));
+  if (write->in_doubt) return finish(write, api::Failure(api::unknown_outcome(error)));
   finish(write, api::Failure(std::move(error)));
 }
 

@@ -18,10 +18,10 @@ void shed_read(storage::ReaderPool& pool, ReadCall& read, model::ShedReason reas
 
 }  // namespace
 
-api::Error shed_work(storage::ReaderPool& pool, const os::WorkTicket& ticket, model::ShedReason reason, bool repeated) {
+api::Error shed_work(storage::ReaderPool& pool, const os::WorkTicket& ticket, model::ShedReason reason) {
   pool.shed()[static_cast<size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
   if (ticket.trace) ticket.trace->set_shed(reason);
-  return net::shed_error(reason, pool.backlog(ticket), repeated);
+  return net::shed_error(reason, pool.backlog(ticket));
 }
 
 void run_reads(storage::ReaderPool& pool, std::span<ReadCall> reads) {

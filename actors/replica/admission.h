@@ -10,7 +10,7 @@
 namespace stator::actors {
 
 // Counts work that is not done, and returns the error for its client (net/gateway/shed_error.h).
-api::Error shed_work(storage::ReaderPool& pool, const os::WorkTicket& ticket, model::ShedReason reason, bool repeated = false);
+api::Error shed_work(storage::ReaderPool& pool, const os::WorkTicket& ticket, model::ShedReason reason);
 
 // Runs the reads on this thread, apart from those that have become obsolete.
 void run_reads(storage::ReaderPool& pool, std::span<ReadCall> reads);

@@ -281,8 +281,10 @@ void ReplicaDriver::end_turn() {
 void ReplicaDriver::handle(WriteCall& call, uint64_t now) {
   if (failed_ || !replica_->serving()) return refuse_or_park(std::move(call));
   if (const auto reason = call.ticket.reason_to_drop(timer_.now()); reason != model::ShedReason::kNone) [[unlikely]]
-    return call.done(api::Failure(shed_work(services_.readers, call.ticket, reason, call.repeated)));
+    return call.done(api::Failure(shed_work(services_.readers, call.ticket, reason)));
   cluster::Command command{next_token_++, std::move(call.action), call.id, call.repeated};
+  command.attempt = call.attempt;
+  command.refusal = std::move(call.refusal);
   clients_.emplace(command.token, Writer{std::move(call.done), timer_.watch(std::move(call.ticket.trace))});
   replica_->submit(std::move(command), now);
 }
@@ -449,6 +451,8 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
     services_.sender->send(address_.partition, state_.applied.range_epoch, std::move(out.messages));
     TurnPass::start_soon(services_.sender, nullptr);
   }
+  STATOR_ASSERT(out.early_answers.empty() || !out.persist.empty(), "an early answer comes with its entry");
+  std::ranges::move(out.early_answers, std::back_inserter(early_answers_));
   persist(std::move(out.persist));
   // Before anyone hears that it is applied.
   if (out.state_changed) tell(event::StateChanged{});
@@ -488,6 +492,7 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
     submission.update.replica = address_;
     submission.update.hard_state = work.hard_state;
     submission.update.entries = std::move(work.entries);
+    submission.awaits_company = !early_answers_.empty();
     submitted_id_ = work.id;
     timer_.sync_started(work.id);
     submission.committed = [mailbox = mailbox_, id = work.id, in_place](const storage::Result<void>& result) {
@@ -567,6 +572,9 @@ void ReplicaDriver::submit_stalled() {
     TurnPass::start_soon(nullptr, &services_.committer);
   }
   if (!stalled_log_.empty()) services_.committer.when_room(again);
+  if (stalled_log_.empty() && !early_answers_.empty()) {
+    for (cluster::Answered& answered : std::exchange(early_answers_, {})) answer(std::move(answered));
+  }
   while (!stalled_apply_.empty() &&
          services_.applier.try_apply(stalled_apply_.front().first, stalled_apply_.front().second)) {
     stalled_apply_.pop_front();
@@ -697,7 +705,7 @@ bool ReplicaDriver::defer(ReplicaInput& input) {
   if (write == nullptr && !std::holds_alternative<RowsLoaded>(input)) return false;
   if (deferred_.empty() && has_memory_for(input)) return false;
   if (write != nullptr && !deferred_.empty() && timer_.now() - deferred_.front().second > kWriteWaitMax) {
-    write->done(api::Failure(shed_work(services_.readers, write->ticket, model::ShedReason::kOverloaded, write->repeated)));
+    write->done(api::Failure(shed_work(services_.readers, write->ticket, model::ShedReason::kOverloaded)));
   } else {
     deferred_.emplace_back(std::move(input), timer_.now());
   }

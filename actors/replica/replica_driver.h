@@ -216,6 +216,7 @@ class ReplicaDriver {
   std::list<std::pair<ReplicaInput, os::WorkClock::time_point>> deferred_;  // each with its time of arrival
   bool awaits_write_memory_ = false;
   std::deque<storage::Submission> stalled_log_;  // the committer's queue was full
+  std::vector<cluster::Answered> early_answers_;  // they wait until that is empty
   std::deque<std::pair<storage::ApplyBatch, storage::Applied>> stalled_apply_;
   std::vector<cluster::PersistWork> held_;  // behind an install
   std::vector<raft::LogRead> paced_reads_;  // they wait for the background budget, as one

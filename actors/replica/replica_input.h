@@ -34,6 +34,8 @@ struct WriteCall {
   bool repeated = false;  // cluster::Command's, as the others
   os::WorkTicket ticket = {};
   bool in_large_batch = false;  // see long_inputs.h
+  uint8_t attempt = 0;          // these two are cluster::Command's as well
+  std::shared_ptr<const api::Error> refusal = nullptr;
 };
 
 // A step of a transaction. `keys`: of its parts.

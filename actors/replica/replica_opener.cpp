@@ -288,6 +288,7 @@ storage::Result<OpenedReplica> open(const ReplicaServices& services, cluster::Re
   ReplicaAddress address{state.partition, state.replica};
   config.raft.self = state.replica;
   config.formats_max = services.formats_max;
+  config.shares_log = services.sender == nullptr;
   if (services.log_cut_entries_min != 0) config.log_cut_entries_min = services.log_cut_entries_min;
   // Who could tell it of lost connections is there too.
   if (services.sender) config.raft.rest_ticks = kRestTicks;

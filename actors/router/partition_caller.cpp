@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/runtime/clock.h"
+#include "api/write_outcome.h"
 #include "net/link/link_burst.h"
 
 namespace stator::actors {
@@ -45,18 +46,13 @@ void forget_floors_of_journaled_write(const RoutesPtr& routes, const PartitionCa
   }
 }
 
-// Whether a write may be tried again after this error, which says that nothing was done.
-bool is_temporary_refusal(const api::Error& error) {
-  return api::is_retriable(error) && error.code != api::ErrorCode::kInternalServerError;
-}
-
 // A batch reports such errors for each of its writes. RoutedBatch itself sends those again that belong to another leader.
-bool has_temporary_refusal(const PartitionCall& write, const api::Result<api::Answer>& result) {
-  if (!result.ok()) return is_temporary_refusal(result.error());
+bool is_inconclusive(const PartitionCall& write, const api::Result<api::Answer>& result) {
+  if (!result.ok()) return api::is_inconclusive(result.error());
   const auto* batch = write.properties().remembered ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
   return batch != nullptr && std::ranges::any_of(batch->parts, [](const auto& part) {
            const auto* error = std::get_if<api::Error>(&part);
-           return error && error->code != api::ErrorCode::kNotLeading && is_temporary_refusal(*error);
+           return error && error->code != api::ErrorCode::kNotLeading && api::is_inconclusive(*error);
          });
 }
 
@@ -210,6 +206,7 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
       context.request_id = call->id;
       context.client_retry_id = call->remember;
       context.repeated = call->repeated;
+      context.attempt = call->attempt;
       context.deadline = call->deadline;
       context.body = call->body;
       context.trace = call->trace;
@@ -358,7 +355,7 @@ void PartitionCaller::answered(const CallAttemptPtr& attempt, api::Result<api::A
   const auto code = result.ok() ? api::ErrorCode() : result.error().code;
   bool again = code == api::ErrorCode::kNotLeading;
   // Who refuses a write because there is too much to do says that nothing was done, and knows nothing of the attempt before.
-  if (attempt->doubtful && attempt->call->writes()) again = has_temporary_refusal(*attempt->call, result);
+  if (attempt->doubtful && attempt->call->writes()) again = is_inconclusive(*attempt->call, result);
   if (const PartitionCall& call = *attempt->call;
       call.table && call.table->strong() && call.writes() && !call.properties().internal)
     forget_floors_of_journaled_write(routes(), call);

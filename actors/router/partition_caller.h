@@ -28,6 +28,7 @@ inline std::shared_ptr<PartitionCall> new_call(const api::RequestPtr& request, c
   call->id = context.request_id;
   call->remember = context.client_retry_id;
   call->repeated = context.repeated;
+  call->attempt = context.attempt;
   call->deadline = context.deadline;
   call->body = context.body;
   call->trace = context.trace;

@@ -7,6 +7,7 @@
 #include "actors/partition/result_charges.h"
 #include "actors/router/table_lookup.h"
 #include "api/operations/items/get_item.h"
+#include "api/write_outcome.h"
 #include "model/assert.h"
 #include "model/limits.h"
 
@@ -132,6 +133,7 @@ void RoutedBatch::ask_again(std::vector<uint32_t> parts, uint32_t failures) {
 
 void RoutedBatch::add(PartitionResult& arrived) {
   std::vector<uint32_t> again;  // whose partition split since they were routed, or is led elsewhere by now
+  const bool may_have_been_written = (context_.repeated || arrived.failures != 0) && writes_for_client();
   for (size_t i = 0; i < arrived.parts.size(); ++i) {
     auto& result = results_[arrived.parts[i]];
     STATOR_ASSERT(!result, "a part is answered once");
@@ -145,6 +147,9 @@ void RoutedBatch::add(PartitionResult& arrived) {
     if (error && error->code == api::ErrorCode::kNotLeading &&
         caller_.reroutes(part(arrived.parts[i])->table_name, tables_[arrived.parts[i]])) {
       again.push_back(arrived.parts[i]);
+    } else if (error && may_have_been_written && error->code != api::ErrorCode::kInternalServerError) {
+      // An error of the whole call was made before any replica looked for the parts' ids.
+      result = arrived.result.ok() ? api::with_earlier_attempt(*error) : api::unknown_outcome(*error);
     } else {
       result = std::move(answer);
     }
@@ -159,7 +164,10 @@ void RoutedBatch::add(PartitionResult& arrived) {
 }
 
 void RoutedBatch::abandon(api::Failure why) {
-  if (!abandoned_.test_and_set()) done_(std::move(why));
+  if (!abandoned_.test_and_set()) done_(writes_for_client() ? api::Failure(api::unknown_outcome(why.error)) : std::move(why));
 }
+
+// The server's own writes are idempotent, and their senders repeat them whatever the outcome.
+bool RoutedBatch::writes_for_client() const { return !api::properties_of(operation()).internal && writes(*part(0)); }
 
 }  // namespace stator::actors

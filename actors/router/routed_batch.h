@@ -26,6 +26,7 @@ class RoutedBatch final : public GatheredRequest, public std::enable_shared_from
   void abandon(api::Failure why) override;
   const api::BatchOperation& operation() const { return static_cast<const api::BatchOperation&>(*request_->operation); }
   const api::RequestPtr& part(uint32_t i) const { return operation().parts(*request_)[i]; }
+  bool writes_for_client() const;
   api::Result<void> locate(uint32_t i, const RoutesPtr& routes, bool alone);
   size_t reserve_results(const Routes& routes) const;
   void ask_parts(const RoutesPtr& routes, const std::vector<uint32_t>& parts, uint32_t failures, RequestBatch* together);

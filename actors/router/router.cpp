@@ -28,7 +28,8 @@ Router::Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, P
       caller_(server_, peers, actor_, std::bind_front(&Router::route, this)),
       searches_(caller_),
       transactions_(caller_, metrics) {
-  server_.set_lock_services({std::bind_front(&Transactions::inquire, &transactions_), [this] { return routes(); }});
+  server_.set_lock_services({std::bind_front(&Transactions::step_for_read, &transactions_), [this] { return routes(); },
+                             [&metrics] { metrics.transaction_unresolved_reads_total.Increment(); }});
 }
 
 void Router::stop() {
@@ -141,7 +142,6 @@ struct Router::Statement {
   net::CallContext context;
   bool refreshed = false;  // as in route()
   api::StatementRun run;
-  uint32_t slow_steps = 0;
   net::Done done;
   const api::StatementOperation& operation() const {
     return static_cast<const api::StatementOperation&>(*request->operation);
@@ -179,11 +179,7 @@ api::Result<void> Router::route_statement(const api::RequestPtr& request, const 
 
 void Router::take_step(const std::shared_ptr<Statement>& statement, const net::CallContext& context) {
   const api::RequestPtr& step = statement->run.steps[statement->run.step];
-  net::Done done = [this, statement, begun = std::chrono::steady_clock::now()](api::Result<api::Answer> result) {
-    // The read of each key may wait for the silent home of a lock. The client gets a NextToken before that adds up to a timeout.
-    constexpr uint32_t kSlowStepsMax = 3;
-    if (std::chrono::steady_clock::now() - begun >= kInquiryTimeout) ++statement->slow_steps;
-    statement->run.ends_page = statement->slow_steps >= kSlowStepsMax;
+  net::Done done = [this, statement](api::Result<api::Answer> result) {
     auto whole = statement->operation().add(*statement->request, statement->run, std::move(result));
     if (!whole.ok()) return statement->done(api::Failure(std::move(whole.error())));
     if (*whole) return statement->done(std::move(*statement->run.answer));

@@ -53,8 +53,7 @@ bool TableDrain::poll(const model::Table& table, Clock::time_point now) {
 // Requires that the caller set walk->asking, so that nobody else changes walk->next.
 void TableDrain::ask_next(const std::shared_ptr<Walk>& walk, size_t partitions_left) {
   ask_(walk->next, [self = shared_from_this(), walk, partitions_left](const api::Result<api::Answer>& result) {
-    const auto* answer = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
-    const auto note = answer != nullptr ? cluster::decode_step_note(answer->note) : std::nullopt;
+    const auto note = cluster::step_note_of(result);
     {
       const os::MutexLock lock(self->mutex_);
       if (note) walk->answered = walk->polled;

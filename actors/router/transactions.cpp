@@ -12,10 +12,13 @@
 #include "actors/router/table_lookup.h"
 #include "actors/runtime/clock.h"
 #include "actors/runtime/gather.h"
+#include "api/internal/create_token_table.h"
 #include "api/operations/items/transaction_operation.h"
 #include "api/regions/strong_tables.h"
+#include "cluster/transactions/token_claims.h"
 #include "model/assert.h"
 #include "model/checksum.h"
+#include "net/gateway/dispatch_json.h"
 #include "os/mutex.h"
 #include "os/random.h"
 
@@ -91,6 +94,7 @@ struct Transactions::Run {
   std::shared_ptr<const Located> located;
   api::TransactionId transaction{};
   api::TransactionId digest{};
+  std::optional<cluster::RequestToken> token;  // as the first attempt gets it; nothing if it claims none
   model::Stamp begun;
   Clock::time_point retries_until;  // after a conflict, or a change between the rounds of a read
   uint32_t attempts = 0;
@@ -113,9 +117,8 @@ struct Transactions::Run {
 
 // A step about items that may lie in several partitions.
 struct Transactions::FanOut {
-  TransactionPhase phase = TransactionPhase::kCommit;
+  TransactionSend send;  // without its locks
   std::shared_ptr<const api::TransactionNames> names;
-  bool repeated = false;
   Clock::time_point deadline;
   net::Done done;
   std::optional<api::Error> error;  // the first that is final
@@ -203,13 +206,31 @@ api::Result<void> Transactions::begin(const api::RequestPtr& request, const net:
     if (const std::string& token = run->typed().token; !token.empty()) {
       run->transaction = id_of_token(context.token_scope == 0 ? token : token + '\0' + std::to_string(context.token_scope));
       run->digest = run->typed().digest;
-      if (tokens_.contradicts(run->transaction, run->digest, wall_clock_micros(), context.tokens_since_micros))
+      if (tokens_.contradicts(run->transaction, run->digest, steady_micros(), context.oldest_table))
         return done(api::idempotent_parameter_mismatch()), api::Result<void>();
+      if (const RoutesPtr routes = caller_.routes(); routes && routes->map.active_version() >= cluster::kTokenClaimFormatVersion)
+        run->token = {{std::string(model::kTokenTableName), cluster::token_key(run->transaction)}, context.oldest_table};
     }
   }
   run->done = std::move(done);
-  attempt(run, static_cast<RequestBatch*>(context.batch));
+  run->token ? attempt_with_token(run, batch_of(context), false) : attempt(run, batch_of(context));
   return {};
+}
+
+// The first transaction with a token creates the table of tokens.
+void Transactions::attempt_with_token(const RunPtr& run, RequestBatch* batch, bool created) {
+  if (find_open_table(caller_.routes(), model::kTokenTableName, caller_.alone()) != nullptr) [[likely]]
+    return attempt(run, batch);
+  if (created) return run->done(api::service_unavailable("The table of the transactions' tokens is being created; retry", 50));
+  net::CallContext context;
+  context.request_id = new_id();
+  context.deadline = run->context.deadline;
+  net::dispatch_typed(*node_, api::create_token_table_call(), std::move(context), [this, run](api::Result<api::Answer> result) {
+    if (!result.ok()) return run->done(api::Failure(std::move(result.error())));
+    if (caller_.alone()) return attempt_with_token(run, nullptr, true);
+    caller_.peers().refresh(run->context.deadline, held_bytes(run->context.body),
+                            [this, run](Freshness /*freshness*/) { attempt_with_token(run, nullptr, true); });
+  });
 }
 
 std::shared_ptr<const api::TransactionNames> Transactions::new_names(const Run& run) {
@@ -245,7 +266,8 @@ void Transactions::attempt(const RunPtr& run, RequestBatch* batch) {
     if (run->writes()) {
       const bool retries = run->attempts < kTransactionAttemptsMax && Clock::now() < run->retries_until;
       run->judge_waits |= run->writing && run->writing->was_refused_by_judge();
-      run->writing.emplace(run->names, run->located->items, run->groups, run->context.repeated, retries);
+      auto token = run->writing ? run->writing->token() : run->token;
+      run->writing.emplace(run->names, run->located->items, run->groups, run->context.repeated, retries, std::move(token));
       sends = run->writing->begin();
     } else {
       auto earlier = run->reading ? run->reading->marks() : cluster::TransactionReading::Marks();
@@ -265,10 +287,13 @@ void Transactions::send(const RunPtr& run, std::vector<TransactionSend> sends, R
       send_actions(run, one, batch);
       continue;
     }
+    if (one.phase == TransactionPhase::kClaim) {
+      send_claim(run, std::move(one), batch);
+      continue;
+    }
     auto fan_out = std::make_shared<FanOut>();
-    fan_out->phase = one.phase;
+    fan_out->send = {.phase = one.phase, .locks = {}, .repeated = one.repeated, .claim = one.claim};
     fan_out->names = cluster::names_of_send(one, *run->names);
-    fan_out->repeated = run->context.repeated;
     fan_out->deadline = run->context.deadline;
     std::vector<LockName> locks = one.locks;
     fan_out->done = [this, run, sent = std::move(one)](api::Result<api::Answer> answer) {
@@ -299,6 +324,20 @@ void Transactions::send_actions(const RunPtr& run, const TransactionSend& send, 
   auto call =
       new_step_call(std::move(step), partition, run->located->tables[members.front()], std::move(keys), run->context.deadline);
   call->trace = run->context.trace;
+  caller_.dispatch(routes, std::move(call), std::move(done), batch);
+}
+
+void Transactions::send_claim(const RunPtr& run, TransactionSend send, RequestBatch* batch) {
+  const RoutesPtr routes = caller_.routes();
+  const cluster::TableRoute* table = routes ? routes->map.find(model::kTokenTableName) : nullptr;
+  if (table == nullptr) return on_reply(run, send, api::service_unavailable("The node is stopping", 50));
+  std::vector<std::string> keys{send.locks.front().key};
+  const cluster::Partition& partition = table->at(keys.front());
+  auto step = cluster::step_of_items(send, run->names, std::move(send.locks));
+  auto call = new_step_call(std::move(step), partition, table->table, std::move(keys), run->context.deadline);
+  auto done = [this, run](api::Result<api::Answer> answer) {
+    on_reply(run, {.phase = TransactionPhase::kClaim, .locks = {}}, std::move(answer));
+  };
   caller_.dispatch(routes, std::move(call), std::move(done), batch);
 }
 
@@ -350,8 +389,8 @@ void Transactions::end(const RunPtr& run, TransactionEnd end) {
   if (conflicts != 0) metrics_.transaction_conflicts_total.Increment(static_cast<double>(conflicts));
   api::Result<api::Answer> combined = operation_of(*run->request).combine(*run->request, std::move(*answer));
   metrics_.transactions(!combined.ok() ? Outcome::kCanceled : repeated ? Outcome::kRepeated : Outcome::kDone).Increment();
-  if (combined.ok() && run->writes() && run->digest != api::TransactionId{})
-    tokens_.committed(run->transaction, run->digest, wall_clock_micros());
+  if (combined.ok() && !run->token && run->digest != api::TransactionId{})
+    tokens_.committed(run->transaction, run->digest, run->located->items.front().table_id, steady_micros());
   run->done(std::move(combined));
 }
 
@@ -361,33 +400,24 @@ void Transactions::end(const RunPtr& run, TransactionEnd end) {
 void Transactions::step(TransactionPhase phase, std::shared_ptr<const api::TransactionNames> names, std::vector<LockName> locks,
                         Clock::time_point deadline, net::Done done) {
   auto fan_out = std::make_shared<FanOut>();
-  fan_out->phase = phase;
+  fan_out->send.phase = phase;
   fan_out->names = std::move(names);
   fan_out->deadline = deadline;
   fan_out->done = std::move(done);
   run_fan_out(fan_out, std::move(locks), 0, false);
 }
 
-void Transactions::inquire(const std::shared_ptr<const api::TransactionNames>& names, net::Done done) {
+void Transactions::step_for_read(const cluster::LockedRead::Step& step, Clock::time_point deadline, net::Done done) {
   struct Waiting {
     net::Done done;
     std::atomic_flag ended = {};
   };
-  const Clock::time_point deadline = Clock::now() + kInquiryTimeout;
-  const auto end = [this, deadline, waiting = std::make_shared<Waiting>(std::move(done))](api::Result<api::Answer> result) {
-    if (waiting->ended.test_and_set()) return;
-    net::Done respond = std::move(waiting->done);
-    if (result.ok() || result.error().code == api::ErrorCode::kResourceNotFound) return respond(std::move(result));
-    if (Clock::now() < deadline && result.error().code != api::ErrorCode::kUnknownOperation)
-      return respond(api::service_unavailable("The transaction that has locked the item cannot be looked up now; retry", 50));
-    metrics_.transaction_unresolved_reads_total.Increment();
-    api::BatchAnswer undecided;
-    undecided.note = cluster::encode_step_note({});
-    respond(api::Answer(std::move(undecided)));
+  const auto end = [waiting = std::make_shared<Waiting>(std::move(done))](api::Result<api::Answer> result) {
+    if (!waiting->ended.test_and_set()) std::exchange(waiting->done, {})(std::move(result));
   };
   // The deadline does not end a step that a replica on this node has taken.
-  caller_.mailbox()->push(StepPause{deadline, [end](bool) { end(api::not_leading("The home has not responded")); }});
-  step(TransactionPhase::kInquire, names, {names->home()}, deadline, end);
+  caller_.mailbox()->push(StepPause{deadline, [end](bool) { end(api::not_leading("The partition has not responded")); }});
+  this->step(step.phase, step.names, step.items, deadline, end);
 }
 
 // Asks each partition that has some of them; those that split or are led elsewhere by then again, until the time is up.
@@ -430,12 +460,11 @@ void Transactions::run_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vect
     fan_out->done(std::move(fan_out->answer));
   });
   for (size_t slots = 0; auto& [id, group] : groups) {
-    auto step = api::new_step(fan_out->phase, fan_out->names, group.locks);
-    step->repeated = fan_out->repeated;
+    auto step = cluster::step_of_items(fan_out->send, fan_out->names, group.locks);
     std::vector<std::string> keys;
     for (const LockName& lock : group.locks) keys.push_back(lock.key);
     auto answered = [this, round, slot = slots++, deadline = fan_out->deadline, table = group.table->table,
-                     inquires = fan_out->phase == TransactionPhase::kInquire,
+                     inquires = fan_out->send.phase == TransactionPhase::kInquire,
                      locks = std::move(group.locks)](api::Result<api::Answer> answer) mutable {
       const bool again = !answer.ok() && api::is_retriable(answer.error()) && Clock::now() < deadline &&
                          (inquires || caller_.reroutes(table->name, table->id));

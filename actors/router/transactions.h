@@ -13,6 +13,7 @@
 #include "actors/partition/partition_port.h"
 #include "actors/router/recent_tokens.h"
 #include "api/internal/transaction_step.h"
+#include "cluster/transactions/locked_read.h"
 #include "cluster/transactions/transaction.h"
 #include "monitoring/metrics.h"
 #include "net/gateway/dispatcher.h"
@@ -24,8 +25,6 @@ inline constexpr std::chrono::milliseconds kTransactionReadMax{2000};
 // An attempt at a write that begins within this time is followed by another if it meets a conflict. More time would keep hot
 // items locked without a pause, and readers would no longer get through.
 inline constexpr std::chrono::milliseconds kTransactionRetryMax{500};
-// A consistent read of a locked item waits so long for the transaction's home.
-inline constexpr std::chrono::milliseconds kInquiryTimeout{1000};
 // Attempts at one request: after a split or a conflict, or where one was so slow that others ended it.
 inline constexpr uint32_t kTransactionAttemptsMax = 8;
 
@@ -35,6 +34,8 @@ class Transactions {
  public:
   // Both outlive this.
   Transactions(PartitionCaller& caller, monitoring::Metrics& metrics);
+  // Before the first request. The node outlives this, and creates the table of tokens.
+  void set_node(net::Dispatcher& node) { node_ = &node; }
 
   // A TransactWriteItems or TransactGetItems. Where a table is the cause of an error, that is returned: nothing was done, and
   // `done` is still the caller's.
@@ -43,8 +44,8 @@ class Transactions {
   // A deleted table is reached while it is kept. ResourceNotFoundException: the table is gone.
   void step(api::TransactionPhase phase, std::shared_ptr<const api::TransactionNames> names, std::vector<cluster::LockName> locks,
             std::chrono::steady_clock::time_point deadline, net::Done done);
-  // Sends kInquire to the home. If that does not respond in time, or runs an older release, the response says "not decided".
-  void inquire(const std::shared_ptr<const api::TransactionNames>& names, net::Done done);
+  // A step of a consistent read that has met a lock. Unlike step(), it always ends at its deadline.
+  void step_for_read(const cluster::LockedRead::Step& step, std::chrono::steady_clock::time_point deadline, net::Done done);
 
  private:
   struct Located;
@@ -53,9 +54,11 @@ class Transactions {
   using RunPtr = std::shared_ptr<Run>;
 
   api::Result<std::shared_ptr<Located>> locate(const api::RequestPtr& request, const net::CallContext& context) const;
+  void attempt_with_token(const RunPtr& run, RequestBatch* batch, bool created);
   void attempt(const RunPtr& run, RequestBatch* batch);
   void send(const RunPtr& run, std::vector<cluster::TransactionSend> sends, RequestBatch* batch);
   void send_actions(const RunPtr& run, const cluster::TransactionSend& send, RequestBatch* batch);
+  void send_claim(const RunPtr& run, cluster::TransactionSend send, RequestBatch* batch);
   void on_reply(const RunPtr& run, const cluster::TransactionSend& sent, api::Result<api::Answer> answer);
   void end(const RunPtr& run, cluster::TransactionEnd end);
   void run_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vector<cluster::LockName> locks, uint32_t failures,
@@ -66,7 +69,8 @@ class Transactions {
 
   PartitionCaller& caller_;
   monitoring::Metrics& metrics_;
-  RecentTokens tokens_;
+  net::Dispatcher* node_ = nullptr;
+  RecentTokens tokens_;  // from before the cluster wrote kTokenClaimFormatVersion
   const uint64_t epoch_;
   std::atomic<uint64_t> last_id_{0};
 };

@@ -19,11 +19,6 @@ constexpr std::chrono::milliseconds kLockInterval{100};
 constexpr size_t kSettledTogether = 64;
 constexpr size_t kRecordRows = 4096;  // looked at in one step
 
-std::optional<cluster::StepNote> note_of(const api::Result<api::Answer>& result) {
-  const auto* answer = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
-  return answer ? cluster::decode_step_note(answer->note) : std::nullopt;
-}
-
 // `key`: of the record's row, which is the home's key and the transaction.
 std::shared_ptr<const api::TransactionNames> names_of_record(std::string_view key, const cluster::TransactionRecord& record,
                                                              const model::Table& table) {
@@ -38,6 +33,11 @@ std::shared_ptr<const api::TransactionNames> names_of_record(std::string_view ke
   return names;
 }
 
+struct RecordSearch {
+  std::string cursor;
+  model::Stamp old_until = {};
+};
+
 struct RecordsToEnd {
   model::KeyRange range;  // the partition's
   bool none = false;      // the partition has no record at all
@@ -46,7 +46,8 @@ struct RecordsToEnd {
 };
 
 // Reads one step's worth of records. Of a deleted table it returns those that name locks, and of others those that are old.
-std::optional<RecordsToEnd> find_records_to_end(const LedPartition& partition, const std::string& cursor) {
+std::optional<RecordsToEnd> find_records_to_end(const LedPartition& partition, const RecordSearch& search) {
+  const std::string& cursor = search.cursor;
   const storage::ItemStore& items = partition.services.items;
   const bool deleted = partition.table->deleted != model::Stamp{};
   const storage::Snapshot snapshot = items.snapshot();
@@ -55,10 +56,9 @@ std::optional<RecordsToEnd> find_records_to_end(const LedPartition& partition, c
   const model::KeyRange& range = state->applied.range;
   auto rows = items.scan(state->space, model::RowKind::kTransaction, {std::max(cursor, range.from), range.to}, {}, &snapshot);
   RecordsToEnd found{range, cursor.empty() && !rows.valid()};
-  const uint64_t now = wall_clock_micros();
   for (size_t read = 0; rows.valid() && read < kRecordRows && found.records.size() < kUpkeepRows; rows.next(), ++read) {
     auto record = cluster::decode_transaction_record(rows.key(), rows.value());
-    if (record && (deleted ? !record->locks.empty() : record->changed.micros + cluster::kTransactionRecordMicros < now))
+    if (record && (deleted ? !record->locks.empty() : record->changed <= search.old_until))
       found.records.emplace_back(rows.key(), std::move(*record));
   }
   if (deleted ? !rows.status().ok() : !is_usable_for_upkeep(rows, items)) return std::nullopt;
@@ -74,6 +74,8 @@ void TransactionKeeper::begin() {
   no_records_at_.reset();
   cursor_.clear();
   next_records_ = UpkeepClock::now() + kRecordsInterval;
+  ages_.emplace(partition_.table->holds_tokens() ? cluster::kTokenClaimMicros : cluster::kTransactionRecordMicros,
+                cluster::RecordAges::Mark{steady_micros(), replica_.applied_state().stamp}, wall_clock_micros());
 }
 
 void TransactionKeeper::observe() {
@@ -104,7 +106,7 @@ void TransactionKeeper::settle(const OldLock& lock, const Ended& then) {
   auto answered = leader_.bind([this, lock, then](const api::Result<api::Answer>& result) {
     // A table goes only after everything that was decided there is committed.
     if (!result.ok() && result.error().code == api::ErrorCode::kResourceNotFound) return end_lock(lock, false, then);
-    const auto note = note_of(result);
+    const auto note = cluster::step_note_of(result);
     if (!note) return then(false);
     auto names = std::make_shared<api::TransactionNames>(*lock.names);
     names->decided = note->decided;
@@ -135,6 +137,7 @@ UpkeepTime TransactionKeeper::forgetting_due() const {
 
 void TransactionKeeper::forget(StepDone done) {
   if (partition_.table->deleted != model::Stamp{}) return drain(std::move(done));
+  if (cursor_.empty()) old_until_ = ages_->look({steady_micros(), replica_.applied_state().stamp});
   auto read = [this, written = machine().records(), done = std::move(done)](const std::optional<RecordsToEnd>& old) {
     if (!old) return done(false);
     if (old->none) no_records_at_ = written;
@@ -144,7 +147,7 @@ void TransactionKeeper::forget(StepDone done) {
     const auto countdown = std::make_shared<Countdown>(old->records.size(), leader_.bind(done));
     for (const auto& [key, record] : old->records) forget(key, record, [countdown](bool ok) { countdown->one(ok); });
   };
-  on_reader(find_records_to_end, cursor_, std::move(read));
+  on_reader(find_records_to_end, {cursor_, old_until_}, std::move(read));
 }
 
 // Whether a token is known is promised for ten minutes. A record that names locks goes with the next look, once those are surely
@@ -166,7 +169,7 @@ void TransactionKeeper::commit_locks(std::string_view key, const cluster::Transa
 
 // A deleted table decides nothing, so one pass over its records is enough. What a pass found stays true under any later leader.
 void TransactionKeeper::drain(StepDone done) {
-  on_reader(find_records_to_end, drain_cursor_, [this, done = std::move(done)](const std::optional<RecordsToEnd>& open) {
+  on_reader(find_records_to_end, {drain_cursor_}, [this, done = std::move(done)](const std::optional<RecordsToEnd>& open) {
     if (!open) return done(false);
     const auto advance = [this, range = open->range, next = open->next, done](bool committed) {
       if (committed) drain_cursor_ = next;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/upkeep/upkeep_task.h"
+#include "cluster/transactions/record_ages.h"
 #include "cluster/transactions/transaction_rows.h"
 
 namespace stator::actors {
@@ -58,6 +59,8 @@ class TransactionKeeper : public UpkeepTask {
   std::optional<uint64_t> no_records_at_;  // the machine's count of written records when a look found none
   std::string cursor_;                     // where in the records the look goes on; empty: it begins
   UpkeepTime next_records_{};
+  std::optional<cluster::RecordAges> ages_;
+  model::Stamp old_until_;    // of the records that this look forgets
   std::string drain_cursor_;  // the records before it need nothing more
   std::optional<model::KeyRange> drained_;
 };

@@ -99,7 +99,7 @@ Result<void> complete_received_step(TransactionStepRequest& step, const std::opt
     if (lock.key.size() <= model::kHashSize) return unreadable_step();
   }
   if (!step.has_clients_parts()) {
-    if (step.locks.empty()) return unreadable_step();
+    if (step.locks.empty() || (step.phase == TransactionPhase::kClaim && step.locks.size() != 1)) return unreadable_step();
     name_parts(step);
     return {};
   }

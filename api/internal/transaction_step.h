@@ -12,6 +12,7 @@
 //   kReadAgain  versions alone
 //   kDrained    is everything committed that this partition of a deleted table decided? (actors/router/table_drain.h)
 //   kInquire    nothing is written: is it decided? Asked by a consistent read that meets a lock
+//   kClaim      in the table of tokens: the token belongs to this request's home
 //
 // What each does is in cluster/transactions/transaction_steps.h. Not an operation of the API: clients cannot call it. It goes the
 // way of a batch, between nodes too, but a partition takes it as one command. Pure.
@@ -40,8 +41,9 @@ enum class TransactionPhase : uint8_t {  // on the wire: never reuse a number
   kReadAgain = 10,
   kDrained = 11,
   kInquire = 12,
+  kClaim = 13,
 };
-inline constexpr TransactionPhase kLastTransactionPhase = TransactionPhase::kInquire;
+inline constexpr TransactionPhase kLastTransactionPhase = TransactionPhase::kClaim;
 
 using TransactionId = std::array<uint8_t, 16>;
 
@@ -79,6 +81,9 @@ struct TransactionStepRequest : Request {
   // The coordinator tries again after a conflict, and accepts conflicts in a kJudge that is not refused. One of an older release
   // does neither, so its steps wait at locks as they did in that release.
   bool handles_conflicts = false;
+  // Names a claim on the token; 0: none. kDecide: the request's. kGiveUp: the newest that is to be revoked. kClaim: one that has
+  // been revoked, and may be replaced.
+  model::Stamp claim = {};
   // By which another node reads the client's actions: the client's request, and which of its parts these are.
   std::shared_ptr<const std::string> body;
   std::vector<uint32_t> indexes;
@@ -95,6 +100,10 @@ struct TransactionStepRequest : Request {
     return phase == TransactionPhase::kJudge || phase == TransactionPhase::kDecide || phase == TransactionPhase::kGiveUp ||
            phase == TransactionPhase::kFinish || phase == TransactionPhase::kForget || phase == TransactionPhase::kInquire;
   }
+  // Whether it has a row of kind kTransaction: the home's record, or the token's.
+  bool has_record() const { return is_at_home() || phase == TransactionPhase::kClaim; }
+  // The number of items that it reads. The part of kClaim only leads to the partition.
+  size_t items() const { return phase == TransactionPhase::kClaim ? 0 : parts.size(); }
   // What is decided must end, however full a disk or a queue is.
   bool must_end() const { return !has_clients_parts(); }
 };

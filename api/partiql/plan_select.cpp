@@ -299,7 +299,7 @@ bool add_page(const StatementRequest& request, api::StatementRun& run, api::Page
   const size_t next_step = ends ? run.step : run.step + 1;
   if (next_step == run.steps.size()) return true;
   const size_t reads = next_step - run.first;
-  if (!ends && !run.ends_page && reads < kReadsAPage && run.read.bytes_evaluated < model::kPageSizeMax &&
+  if (!ends && reads < kReadsAPage && run.read.bytes_evaluated < model::kPageSizeMax &&
       (!request.limit || run.read.scanned_count < *request.limit)) {
     run.step = next_step;
     return false;

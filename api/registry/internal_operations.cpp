@@ -11,6 +11,7 @@
 #include "api/internal/archive_read.h"
 #include "api/internal/archive_report.h"
 #include "api/internal/bulk_window.h"
+#include "api/internal/create_token_table.h"
 #include "api/internal/expire_item.h"
 #include "api/internal/index_built.h"
 #include "api/internal/index_writes.h"
@@ -53,6 +54,7 @@ constexpr NodeOperation kNodeRegistered[] = {
     {kChangeDefinition, kOwnMetadataWork, wire::kChangeDefinitionCodec},
     {kChangeRegions, kOwnMetadataWork, wire::kChangeRegionsCodec},
     {kChangeSpace, kOwnMetadataWork, wire::kChangeSpaceCodec},
+    {kCreateTokenTable, kOwnMetadataWork, wire::kCreateTokenTableCodec},
     {kGetWholeRecords, kCopyWork, wire::kGetRecordsCodec},
     {kGrantRestore, kOwnMetadataWork, wire::kGrantRestoreCodec},
     {kIndexBegun, kOwnMetadataWork, wire::kIndexBuiltCodec},

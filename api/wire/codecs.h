@@ -30,6 +30,7 @@ extern const Codec kArchiveReportCodec;
 extern const Codec kChangeDefinitionCodec;
 extern const Codec kChangeRegionsCodec;
 extern const Codec kChangeSpaceCodec;
+extern const Codec kCreateTokenTableCodec;
 extern const Codec kGrantRestoreCodec;
 extern const Codec kIndexBuiltCodec;
 extern const Codec kKinesisReportCodec;

@@ -133,6 +133,8 @@ void protection_report_message(Fields& field, ProtectionReportRequest& request) 
   field("known", request.report.known);
 }
 
+void create_token_table_message(Fields& /*field*/, Request& /*request*/) {}
+
 void purge_deleted_message(Fields& field, Request& request) { field("table", request.table_name); }
 
 void change_space_message(Fields& field, ChangeSpaceRequest& request) {
@@ -255,6 +257,11 @@ constinit const Codec kChangeRegionsCodec{
 };
 constinit const Codec kChangeSpaceCodec{
     request_codec<schemas::ChangeSpace, change_space_message>(),
+    kAcknowledgedResponse,
+    kAlwaysSchema,
+};
+constinit const Codec kCreateTokenTableCodec{
+    request_codec<schemas::CreateTokenTable, create_token_table_message>(),
     kAcknowledgedResponse,
     kAlwaysSchema,
 };

@@ -114,7 +114,8 @@ void meter_replicated_write(const WriteScope& scope, const api::Evaluation& eval
 StepContext step_context_of(const WriteScope& scope, const action::TransactionStep& step) {
   const Locks& locks = scope.resident.locks();
   StepContext context{scope.table, scope.items, locks, scope.deletions, *step.keys, {}, scope.stamp, scope.repeated};
-  if (step.request->is_at_home()) {
+  context.now = std::min(scope.stamp, scope.resident.replicated().clock());
+  if (step.request->has_record()) {
     if (const api::StoredItemPtr& row = scope.overlay.row(step.keys->back())) context.record = row->row;
   }
   return context;
@@ -168,6 +169,12 @@ api::Evaluation evaluate_kind(const WriteScope& scope, const action::JournalStep
 api::Evaluation evaluate_kind(const WriteScope& scope, const action::TransactionStep& action) {
   const api::TransactionStepRequest& step = *action.request;
   StepContext context = step_context_of(scope, action);
+  // The transaction may be one that frees space.
+  if (scope.space != nullptr && step.phase == api::TransactionPhase::kClaim) {
+    constexpr uint64_t kClaimBytes = 256;
+    if (auto refused = scope.space->refuse({kClaimBytes + step.names->home_key.size(), /*frees=*/true, false, true}))
+      return std::move(*refused);
+  }
   const bool consumes = step.phase == api::TransactionPhase::kLock || step.phase == api::TransactionPhase::kDecide;
   std::optional<api::Error> no_space;
   if (consumes && (scope.is_throttled() || scope.space != nullptr)) {
@@ -241,6 +248,8 @@ api::Evaluation WriteEvaluator::evaluate(const Command& command, model::Stamp st
                          .journal_voter = journal_voter_,
                          .stamp = stamp,
                          .repeated = command.repeated};
+  if (command.refusal) [[unlikely]]
+    return refuse_kind(scope, command.action, *command.refusal);
   if (auto refused = check_rules(command.action, rules, table, deleting_, resident_.locks())) [[unlikely]]
     return refuse_kind(scope, command.action, std::move(*refused));
   return std::visit([&scope](const auto& kind) { return evaluate_kind(scope, kind); }, command.action);

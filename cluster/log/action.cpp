@@ -25,7 +25,7 @@ struct ReadSetOfKind {
   ReadSet operator()(const action::OnOneItem<Request>& write) const {
     return {{&write.key, 1}, 1, true};
   }
-  ReadSet operator()(const action::TransactionStep& step) const { return {*step.keys, step.request->parts.size()}; }
+  ReadSet operator()(const action::TransactionStep& step) const { return {*step.keys, step.request->items()}; }
   ReadSet operator()(const action::Load& load) const { return {*load.keys, load.keys->size()}; }
   ReadSet operator()(const action::BulkWindow& window) const { return {*window.keys, window.keys->size()}; }
   ReadSet operator()(const action::UpkeepRows&) const { return {}; }

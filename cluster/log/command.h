@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
+#include "api/error.h"
 #include "cluster/log/action.h"
 #include "cluster/log/request_ids.h"
 
@@ -22,6 +24,8 @@ struct Command {
   uint32_t looked_for = 0;  // its id is in no block of RequestHistory below this number
   uint64_t waits_since_micros = 0;  // at a lock (lock_waits.h); 0: it did not wait yet
   bool patient = true;              // it waits where it meets a lock
+  uint8_t attempt = 0;              // which of the client's attempts this is, from 1; 0: not known
+  std::shared_ptr<const api::Error> refusal = nullptr;  // if set, its response unless an earlier attempt has been carried out
 };
 
 }  // namespace stator::cluster

@@ -42,7 +42,7 @@ enum class LogKind : uint8_t {
 };
 
 inline constexpr size_t kLogHeaderSize = 80;
-inline constexpr uint32_t kLogFormatVersion = 13;    // the newest that this binary writes, ...
+inline constexpr uint32_t kLogFormatVersion = 14;    // the newest that this binary writes, ...
 inline constexpr uint32_t kLogFormatVersionMin = 1;  // ... and the oldest that it reads
 inline constexpr uint32_t kSplitFormatVersion = 2;   // from here on partitions split: kinds kSplit and kCounts
 inline constexpr uint32_t kVotersFormatVersion = 3;  // ... group 0 says who of its replicas vote (metadata_voters.h)
@@ -56,6 +56,7 @@ inline constexpr uint32_t kVectorFormatVersion = 9;       // ... tables have vec
 inline constexpr uint32_t kBulkFormatVersion = 9;         // ... items are put in bulk
 inline constexpr uint32_t kBulkValuesFormatVersion = 10;  // ... bulk puts number JSON values instead of lines
 inline constexpr uint32_t kSchemaFormatVersion = 11;      // ... internal operations and forwarded reads travel in their schemas
+inline constexpr uint32_t kTokenClaimFormatVersion = 14;  // ... transactions claim their tokens (token_claims.h)
 
 // A body may hold an item of 400 KB with its old image and index rows, or a batch of operations up to this.
 inline constexpr size_t kLogBodyMax = 16 * 1024 * 1024;

@@ -228,7 +228,7 @@ void MetadataMachine::place(const model::Table& table, const model::Table& base,
   }
   for (const auto& [id, node] : state.nodes) sight.nodes[id].live = !placement_.live || placement_.live(id);
   // One, if nobody asks for more: several take twice the work for the same writes, and a busy partition splits by itself.
-  const uint32_t count = table.journal ? 1 : std::max(placement_.partitions_per_table, 1u);
+  const uint32_t count = table.journal || table.holds_tokens() ? 1 : std::max(placement_.partitions_per_table, 1u);
   uint32_t segment = 0;
   for (Partition& partition : place_partitions(state, sight, count, expected_bytes, placing.next)) {
     partition.table = table.id;

@@ -32,6 +32,7 @@ void PartitionMap::update(const ClusterState& state) {
     STATOR_ASSERT(!route.partitions.empty(), "a table has partitions");
     routes_.insert_or_assign(table->name, std::move(route));
   }
+  active_version_ = state.active_version;
   tables_ = state.tables;
   partitions_ = state.partitions;
   follow_keys(state);

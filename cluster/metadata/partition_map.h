@@ -41,6 +41,7 @@ class PartitionMap {
   // Null where there is no such partition (any more).
   std::shared_ptr<const Partition> find(model::PartitionId partition) const { return partitions_.share(partition); }
   const PartitionSet& partitions() const { return partitions_; }
+  uint32_t active_version() const { return active_version_; }
 
   // Tables whose encryption key cannot be used (api/operations/shared/encryption_keys.h), by name: clients get none of their
   // items. Nearly always there is none.
@@ -55,6 +56,7 @@ class PartitionMap {
   void follow_keys(const ClusterState& state);
   void lock(const std::string& name, const model::Table* table);
 
+  uint32_t active_version_ = kLogFormatVersionMin;
   TableSet tables_;  // those that routes_ is of, as are the next
   PartitionSet partitions_;
   model::SharedMap<std::string, TableRoute> routes_;

@@ -3,6 +3,7 @@
 #include "cluster/replica/replica.h"
 
 #include "api/internal/transaction_step.h"
+#include "api/write_outcome.h"
 #include "model/assert.h"
 
 namespace stator::cluster {
@@ -21,6 +22,11 @@ api::Error not_finalized() {
 api::Error busy() { return api::service_unavailable("The partition's queue is full", kRetryAfterMs).error; }
 
 bool is_step(const Command& command) { return std::holds_alternative<action::TransactionStep>(command.action); }
+
+bool is_claim(const Command& command) {
+  const auto* step = std::get_if<action::TransactionStep>(&command.action);
+  return step != nullptr && step->request->phase == api::TransactionPhase::kClaim;
+}
 
 // The entry of a transaction's step must be stamped above this: a decision above its locks, and a commit above its decision. The
 // changes of an item then take effect in the order of its log, however clocks differ (cluster/transactions/change_stamps.h).
@@ -42,8 +48,8 @@ raft::Config with_seal(raft::Config config, raft::Seal seal) {
 
 bool ReplicaOutputs::only_replicates() const {
   return !soft_state && !serving && apply.empty() && loads.empty() &&
-         request_loads.empty() && log_reads.empty() && reads.empty() && answers.empty() && !cut_log && !state_changed &&
-         snapshot_requests.empty() && snapshot_closes.empty() && !snapshot_abandoned &&
+         request_loads.empty() && log_reads.empty() && reads.empty() && answers.empty() && early_answers.empty() && !cut_log &&
+         !state_changed && snapshot_requests.empty() && snapshot_closes.empty() && !snapshot_abandoned &&
          snapshot_pieces.empty();
 }
 
@@ -279,6 +285,10 @@ void Replica::evaluate(Command command, uint64_t now_micros) {
         desired_table_->schema_version > machine_->schema_version())
       return lead_->outdated.push_back(std::move(command));
     if (refused && log_refusal(command, *refused)) return;
+    if (refused && command.id && api::is_inconclusive(*refused) && refused->code != api::ErrorCode::kNotLeading) {
+      api::make_conclusive(*refused);  // answered_as_retry() has not found the id
+      lead_->refused.add(command, *refused, now_micros);
+    }
     if (effects) return barrier(command, std::move(effects->answer), newest_read);
     if (refused) return barrier(command, api::Failure(std::move(*refused)), newest_read);
     return barrier(command, std::get<api::Answer>(std::move(evaluation)), newest_read);
@@ -302,7 +312,11 @@ bool Replica::log_refusal(const Command& command, const api::Error& error) {
 void Replica::taken(const Command& command, api::Result<api::Answer> result) {
   const raft::Index index = node_.last_index() + 1;
   if (command.id) proposed_ids_.emplace(*command.id, index);
-  lead_->body.push_back({index, lead_->term, command.token, command.id, std::move(result)});
+  if (config_.shares_log && is_claim(command)) {
+    lead_->early.push_back({command.token, std::move(result)});
+  } else {
+    lead_->body.push_back({index, lead_->term, command.token, command.id, std::move(result)});
+  }
   if (machine_->body_full()) flush();
 }
 
@@ -340,6 +354,8 @@ void Replica::flush() {
   lead_->body_stamp.reset();
   for (Proposed& command : lead_->body) proposed_.push_back(std::move(command));
   lead_->body.clear();
+  for (Answered& claim : lead_->early) out_.early_answers.push_back(std::move(claim));
+  lead_->early.clear();
 }
 
 // REQUIRES that this replica leads; space was reserved before anything was evaluated, so the proposal cannot
@@ -389,6 +405,7 @@ void Replica::update_serving() {
 void Replica::step_down() {
   const LeaderState ended = std::exchange(lead_, std::nullopt).value_or(LeaderState{});  // a follower that fails has none
   for (const Proposed& command : ended.body) break_promise(command, not_leading());
+  for (const Answered& claim : ended.early) answer(claim.token, api::Failure(not_leading()));
   for (const Command& command : machine_->step_down()) answer(command.token, api::Failure(not_leading()));
   for (const Command& command : ended.outdated) answer(command.token, api::Failure(not_leading()));
   for (const auto& [load, command] : ended.looked_for) answer(command.token, api::Failure(not_leading()));

@@ -32,6 +32,9 @@ struct ReplicaConfig {
   uint64_t log_bytes_max = 256 * 1024 * 1024;
   // The receiver of a snapshot may lack this much of the log, and more as the snapshot advances (snapshot_transfers.h).
   uint64_t snapshot_log_bytes = 256 * 1024 * 1024;
+  // In a single process all replicas write one log, in order, and commit whatever is in it. A decision that follows a token's
+  // claim into that log is never durable without it, so the claim is answered before its sync, and both share one.
+  bool shares_log = false;
 };
 
 // Why a replica stopped for good: it must be closed, and its node says so. It takes no inputs but completions

@@ -84,6 +84,7 @@ struct ReplicaOutputs {
   std::vector<raft::SnapshotPiece> snapshot_pieces;
 
   std::vector<Answered> answers;
+  std::vector<Answered> early_answers;  // due once `persist` has its place in the log (ReplicaConfig::shares_log)
   std::optional<LogCut> cut_log;
   bool state_changed = false;  // an applied entry may have changed what the state machine publishes
 

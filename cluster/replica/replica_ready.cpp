@@ -100,6 +100,7 @@ void Replica::drop_told_commits() {
 // stamp of a minute ago, that is, not at all).
 bool Replica::may_propose() const {
   if (!lead_) return false;
+  if (!lead_->early.empty()) return true;  // their decisions would wait for a second sync
   if (lead_->body_stamp && lead_->body_stamp->micros + kBodyAgeMaxMicros < now_micros_) return true;
   const raft::Index in_flight = node_.last_index() - node_.commit_index();
   if (in_flight < config_.entries_in_flight_min) return true;

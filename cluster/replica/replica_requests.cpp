@@ -19,6 +19,10 @@ bool Replica::answered_as_retry(const Command& command) {
     }
     return true;
   }
+  if (const api::Error* error = lead_->refused.find(command, now_micros_)) {
+    barrier(command, api::Failure(*error), 0);
+    return true;
+  }
   std::vector<std::string> blocks = memory_.find_blocks(*command.id, command.looked_for);
   if (blocks.empty()) return false;
   const uint64_t load = next_load_++;

@@ -81,12 +81,14 @@ std::vector<Command> LockWaits::take(uint64_t now_micros) {
   std::vector<Command> commands = std::exchange(released_, {});
   // Whoever takes no lock is done at once, and may be a decision that lets other locks go.
   std::ranges::stable_sort(commands, {}, age_of_locker);
-  if (now_micros < next_end_) return commands;
+  // No wait is as long as this, unless the clock was set back.
+  const auto is_over = [now_micros](uint64_t until) { return until <= now_micros || until > now_micros + 2 * kLockWaitMicros; };
+  if (!is_over(next_end_)) return commands;
   next_end_ = UINT64_MAX;
   for (auto queue = waiting_.begin(); queue != waiting_.end();) {
     std::deque<Waiting> stay;
     for (Waiting& waiting : queue->second) {
-      if (waiting.until_micros <= now_micros) {
+      if (is_over(waiting.until_micros)) {
         waiting.command.patient = false;
         commands.push_back(stop_waiting(waiting));
       } else {

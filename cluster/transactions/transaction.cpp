@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "api/write_outcome.h"
+#include "cluster/transactions/transaction_steps.h"
 #include "model/assert.h"
 #include "model/table.h"
 
@@ -54,6 +56,7 @@ std::shared_ptr<api::TransactionStepRequest> step_of_actions(const TransactionSe
   step->names = std::move(names);
   step->locks = send.locks;
   step->repeated = send.repeated;
+  step->claim = send.claim;
   step->handles_conflicts = true;
   step->indexes = members;
   for (const uint32_t i : members) step->parts.push_back(parts[i]);
@@ -65,7 +68,22 @@ std::shared_ptr<const api::TransactionNames> names_of_send(const TransactionSend
   auto sent = std::make_shared<api::TransactionNames>(names);
   sent->attempt = send.attempt;
   sent->decided = send.decided;
+  if (send.phase == TransactionPhase::kGiveUp) {  // perhaps at the home of another request
+    const LockName& home = send.locks.front();
+    sent->home_table = home.table;
+    sent->home_key = home.key;
+    sent->home_id = home.table_id;
+  }
   return sent;
+}
+
+std::shared_ptr<api::TransactionStepRequest> step_of_items(const TransactionSend& send,
+                                                           std::shared_ptr<const api::TransactionNames> names,
+                                                           std::vector<LockName> locks) {
+  auto step = api::new_step(send.phase, std::move(names), std::move(locks));
+  step->repeated = send.repeated;
+  step->claim = send.claim;
+  return step;
 }
 
 api::TransactionNames names_of_lock(const Lock& lock) {
@@ -73,6 +91,7 @@ api::TransactionNames names_of_lock(const Lock& lock) {
 }
 
 std::vector<std::string> rows_of_step(const api::TransactionStepRequest& step, std::vector<std::string> keys) {
+  if (step.phase == TransactionPhase::kClaim) keys.front() = transaction_record_key(keys.front(), step.names->transaction);
   if (step.is_at_home()) keys.push_back(transaction_record_key(step.names->home_key, step.names->transaction));
   return keys;
 }
@@ -91,23 +110,35 @@ bool is_committed(const StepNote& home, const TransactionId& attempt, const Lock
 // --------------------------------------------------------------------------------------------------------------
 
 TransactionAttempt::TransactionAttempt(std::shared_ptr<const api::TransactionNames> names, std::vector<LockName> items,
-                                       std::vector<std::vector<uint32_t>> groups, bool repeated, bool retries)
+                                       std::vector<std::vector<uint32_t>> groups, bool repeated, bool retries,
+                                       std::optional<RequestToken> token)
     : names_(std::move(names)),
       items_(std::move(items)),
       groups_(std::move(groups)),
       repeated_(repeated),
       retries_(retries && groups_.size() > 1),
+      token_(std::move(token)),
       parts_(items_.size()) {
   STATOR_ASSERT(!groups_.empty() && !groups_[0].empty() && groups_[0][0] == 0, "the first action's partition decides");
 }
 
 TransactionAttempt::Sends TransactionAttempt::begin() {
-  if (groups_.size() == 1) return decide();
   Sends sends;
-  for (uint32_t group = 0; group < groups_.size(); ++group)
+  if (token_ && token_->claim == model::Stamp{})
+    sends.push_back({TransactionPhase::kClaim, 0, {token_->place}, names_->attempt, {}, false, token_->revoked});
+  for (uint32_t group = 0; groups_.size() > 1 && group < groups_.size(); ++group)
     sends.push_back({group == 0 ? TransactionPhase::kJudge : TransactionPhase::kLock, group, {}, names_->attempt});
   waiting_ = sends.size();
-  return sends;
+  return sends.empty() ? decide() : sends;
+}
+
+void TransactionAttempt::take_claim(StepNote note) {
+  if (note.state != StepState::kDone) {
+    holder_ = std::move(note);
+    return;
+  }
+  token_->claim = note.decided;
+  token_->is_shared = !note.locks.empty();
 }
 
 void TransactionAttempt::take_parts(uint32_t group, api::BatchAnswer answer) {
@@ -121,7 +152,9 @@ TransactionAttempt::Sends TransactionAttempt::on_reply(const TransactionSend& se
   switch (state_) {
     case State::kPreparing: {
       const bool is_home = sent.group == 0;
-      if (reply.ok()) {
+      if (reply.ok() && sent.phase == TransactionPhase::kClaim) {
+        take_claim(std::move(reply->note));
+      } else if (reply.ok()) {
         refused_ |= reply->note.state == StepState::kRefused;
         if (is_home) home_ = reply->note;
         if (!is_home && reply->note.state == StepState::kDone)
@@ -136,15 +169,20 @@ TransactionAttempt::Sends TransactionAttempt::on_reply(const TransactionSend& se
       }
       return --waiting_ == 0 ? prepared() : Sends();
     }
+    case State::kRevoking:
+      return revoked(reply.ok() ? api::Result<StepNote>(std::move(reply->note)) : api::Failure(reply.error()));
     case State::kDeciding:
       if (reply.ok()) return decided(std::move(reply->answer), reply->note);
       return decided(api::Failure(reply.error()), {});
     case State::kGivingUp:
       if (!reply.ok()) {
-        error_ = outcome_unknown();
+        error_ = then_ == TransactionEnd::kRefused ? api::transaction_in_progress().error : outcome_unknown();
         return finish(TransactionEnd::kFailed);
       }
+      is_last_ = must_revoke();
       if (reply->note.state != StepState::kDecided) return cancel(then_);
+      // Unlike the other steps, this one has not compared the requests.
+      if (reply->note.attempt != names_->attempt && token_) return cancel(TransactionEnd::kAgain);
       return by_record(std::move(reply->note));
     case State::kCanceling:
       // What could not be cancelled ends by itself: nobody decides it any more.
@@ -170,10 +208,37 @@ TransactionAttempt::Sends TransactionAttempt::prepared() {
   if (home_.state == StepState::kDecided || home_.state == StepState::kMismatch || home_.state == StepState::kCallGivenUp ||
       home_.state == StepState::kGivenUp)
     return by_record(std::move(home_));
+  if (holder_.state == StepState::kSuperseded) return by_record(holder_);
+  if (holder_.state == StepState::kRefused && !holder_.locks.empty()) return revoke();
   if (moved_) return cancel(TransactionEnd::kAgain);
-  if (error_) return cancel(TransactionEnd::kFailed);
-  return refused_ ? refused(false) : decide();
+  if (!error_) return refused_ ? refused(false) : decide();
+  then_ = TransactionEnd::kFailed;
+  return must_revoke() && error_->code != ErrorCode::kInternalServerError ? give_up() : cancel(then_);
 }
+
+// A request with another home has the token.
+TransactionAttempt::Sends TransactionAttempt::revoke() {
+  const LockName& home = holder_.locks.front();
+  if (home.table_id < token_->oldest_table) return revoked(StepNote{.state = StepState::kGivenUp});
+  state_ = State::kRevoking;
+  Sends sends;
+  sends.push_back({TransactionPhase::kGiveUp, 0, {home}, names_->attempt, {}, false, home.at});
+  return sends;
+}
+
+TransactionAttempt::Sends TransactionAttempt::revoked(const api::Result<StepNote>& note) {
+  const model::Stamp claim = holder_.locks.front().at;
+  if (!note.ok() && note.error().code != ErrorCode::kResourceNotFound) return fail(api::transaction_in_progress().error);
+  // A table that is gone may have decided the transaction, whose other tables still have its changes.
+  const bool is_used =
+      note.ok() ? note->state == StepState::kDecided : names_->begun.micros < claim.micros + kTransactionRecordMicros;
+  if (is_used) return fail(api::idempotent_parameter_mismatch().error);
+  token_->revoked = claim;
+  return cancel(TransactionEnd::kAgain);
+}
+
+// A client that is told that nothing was done takes that for its earlier requests with the token too.
+bool TransactionAttempt::must_revoke() const { return token_ && token_->is_shared && then_ != TransactionEnd::kAgain; }
 
 TransactionAttempt::Sends TransactionAttempt::refused(bool has_given_up_call) {
   const auto may_succeed_later = [](const auto& part) {
@@ -183,7 +248,7 @@ TransactionAttempt::Sends TransactionAttempt::refused(bool has_given_up_call) {
   if (retries_ && std::ranges::all_of(parts_, may_succeed_later)) return cancel(TransactionEnd::kAgain);
   // An earlier attempt of the call must not be decided after its client was told that the transaction was cancelled.
   then_ = TransactionEnd::kRefused;
-  return repeated_ && !has_given_up_call && !in_progress() ? give_up() : cancel(then_);
+  return ((repeated_ && !has_given_up_call) || must_revoke()) && !in_progress() ? give_up() : cancel(then_);
 }
 
 TransactionAttempt::Sends TransactionAttempt::decide() {
@@ -192,7 +257,13 @@ TransactionAttempt::Sends TransactionAttempt::decide() {
     if (std::holds_alternative<api::Error>(part)) part = api::ItemAnswer{};  // a locked item that kJudge has passed
   }
   Sends sends;
-  sends.push_back({TransactionPhase::kDecide, 0, locks_, names_->attempt, {}, repeated_ && !retries_});
+  sends.push_back({TransactionPhase::kDecide,
+                   0,
+                   locks_,
+                   names_->attempt,
+                   {},
+                   repeated_ && !retries_,
+                   token_ ? token_->claim : model::Stamp{}});
   return sends;
 }
 
@@ -207,7 +278,7 @@ TransactionAttempt::Sends TransactionAttempt::decided(api::Result<api::BatchAnsw
     // Where nobody holds anything, the error says it all, as it does of a single write.
     error_ = answer.error();
     then_ = code == ErrorCode::kNotLeading ? TransactionEnd::kAgain : TransactionEnd::kFailed;
-    if (locks_.empty() && code != ErrorCode::kNotLeading) return cancel(then_);
+    if (locks_.empty() && code != ErrorCode::kNotLeading && !must_revoke()) return cancel(then_);
     return give_up();  // an earlier copy may have been done, before the home split say
   }
   if (note.state != StepState::kDone && note.state != StepState::kRefused) {
@@ -235,6 +306,8 @@ TransactionAttempt::Sends TransactionAttempt::by_record(StepNote note) {
       return cancel(TransactionEnd::kAgain);
     case StepState::kMismatch:
       return fail(api::idempotent_parameter_mismatch().error);
+    case StepState::kSuperseded:
+      return fail(api::transaction_in_progress().error);
     case StepState::kCallGivenUp:
       return fail(
           api::internal_error("An earlier attempt of this call was refused, and its answer was lost; nothing was done").error);
@@ -253,7 +326,15 @@ TransactionAttempt::Sends TransactionAttempt::fail(api::Error error) {
 TransactionAttempt::Sends TransactionAttempt::give_up() {
   state_ = State::kGivingUp;
   Sends sends;
-  sends.push_back({TransactionPhase::kGiveUp, 0, {items_.front()}, names_->attempt});
+  // After any other error than a cancellation the SDK may send the call again.
+  const bool ends_call = repeated_ && then_ == TransactionEnd::kRefused;
+  sends.push_back({TransactionPhase::kGiveUp,
+                   0,
+                   {items_.front()},
+                   names_->attempt,
+                   {},
+                   ends_call,
+                   must_revoke() ? token_->claim : model::Stamp{}});
   return sends;
 }
 
@@ -322,9 +403,16 @@ std::optional<api::Error> TransactionAttempt::in_progress() const {
 
 api::Result<api::BatchAnswer> TransactionAttempt::take_answer() {
   STATOR_ASSERT(end_.has_value(), "it has ended");
-  if (*end_ == TransactionEnd::kAgain)
+  const bool is_shared = token_ && token_->is_shared;
+  if (*end_ == TransactionEnd::kAgain) {
+    if (is_shared) return api::transaction_in_progress();
     return api::service_unavailable("The transaction's partitions moved, or were too slow; nothing was done", 50);
-  if (*end_ == TransactionEnd::kFailed) return api::Failure(error_ ? std::move(*error_) : outcome_unknown());
+  }
+  if (*end_ == TransactionEnd::kFailed) {
+    api::Error error = error_ ? std::move(*error_) : outcome_unknown();
+    if (is_last_ || (token_ && token_->claim != model::Stamp{} && !is_shared)) api::make_conclusive(error);
+    return api::Failure(std::move(error));
+  }
   if (*end_ == TransactionEnd::kRefused) {
     if (auto error = in_progress()) return api::Failure(std::move(*error));
   }

@@ -1,11 +1,12 @@
 // The coordinator of a transaction, on the node that took the request, as step machines: answers in, steps to be sent out. The
 // protocol, and why each of its rules is there: docs/internals/transactions.md.
 //
-//   lock the others' items, judge the home's ─▶ decide at the home ─▶ commit the others' ─▶ answered ─▶ finish
+//   lock the others' items, judge the home's, claim the token ─▶ decide at the home ─▶ commit the others' ─▶ answered ─▶ finish
 //                                    refused ─▶ [give up] ─▶ cancel ─▶ answered
+//                 another home has the token ─▶ revoke its claim there ─▶ cancel ─▶ another attempt
 //
-// A transaction of one partition is the decision alone. Carried by actors/router/transactions.h, and by a simulation in the
-// tests. Pure; one thread at a time.
+// A transaction of one partition is the claim and the decision alone. Carried by actors/router/transactions.h, and by a
+// simulation in the tests. Pure; one thread at a time.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +32,17 @@ struct TransactionSend {
                                 // whoever sends it asks each that has some, until it is done or the time is up
   TransactionId attempt{};      // whose locks and record
   model::Stamp decided = {};    // kCommit: the stamp of the decision
-  bool repeated = false;        // kDecide: a refusal gives up the whole call
+  bool repeated = false;        // kDecide: a refusal gives up the whole call. kGiveUp: so does this
+  model::Stamp claim = {};      // as in api::TransactionStepRequest
+};
+
+// What a request knows about its token (token_claims.h). Each attempt passes it on to the next.
+struct RequestToken {
+  LockName place;                    // in the table of tokens
+  model::TableId oldest_table = {};  // a reset has freed the tokens of homes in tables with lower ids
+  model::Stamp claim = {};           // 0: the request has none yet
+  model::Stamp revoked = {};         // another home's claim, which the next attempt replaces
+  bool is_shared = false;            // an earlier request with the same home has claimed it, and may still be under way
 };
 
 // The step that carries out a send about the client's actions: those of `members`, of all `parts`.
@@ -41,6 +52,10 @@ std::shared_ptr<api::TransactionStepRequest> step_of_actions(const TransactionSe
                                                              const std::vector<uint32_t>& members);
 // The names for a send about items by their keys, given those of the attempt that sends it.
 std::shared_ptr<const api::TransactionNames> names_of_send(const TransactionSend& send, const api::TransactionNames& names);
+// The step that carries out such a send in one partition, which has the items `locks`.
+std::shared_ptr<api::TransactionStepRequest> step_of_items(const TransactionSend& send,
+                                                           std::shared_ptr<const api::TransactionNames> names,
+                                                           std::vector<LockName> locks);
 // The names under which a partition asks about a lock that nobody ended, and then ends it.
 api::TransactionNames names_of_lock(const Lock& lock);
 // The rows that a step reads, by the keys of its parts.
@@ -64,9 +79,10 @@ class TransactionAttempt {
  public:
   // `items`: of each action its table and key. `groups`: the actions of each partition, the first one's first. `repeated`: an
   // earlier attempt of the same call may still be under way. `retries`: if it spans partitions and meets nothing but conflicts,
-  // it ends with kAgain instead of kRefused.
+  // it ends with kAgain instead of kRefused. Without a `token` it claims none.
   TransactionAttempt(std::shared_ptr<const api::TransactionNames> names, std::vector<LockName> items,
-                     std::vector<std::vector<uint32_t>> groups, bool repeated, bool retries = false);
+                     std::vector<std::vector<uint32_t>> groups, bool repeated, bool retries = false,
+                     std::optional<RequestToken> token = {});
 
   std::vector<TransactionSend> begin();
   // After the end too: the answers to what was sent last say nothing more.
@@ -76,18 +92,23 @@ class TransactionAttempt {
   const std::optional<TransactionEnd>& end() const { return end_; }
   api::Result<api::BatchAnswer> take_answer();
   bool was_refused_by_judge() const { return home_.state == StepState::kRefused; }
+  const std::optional<RequestToken>& token() const { return token_; }
 
  private:
-  enum class State : uint8_t { kPreparing, kDeciding, kGivingUp, kCanceling, kCommitting, kOver };
+  enum class State : uint8_t { kPreparing, kRevoking, kDeciding, kGivingUp, kCanceling, kCommitting, kOver };
   using Sends = std::vector<TransactionSend>;
 
   void take_parts(uint32_t group, api::BatchAnswer answer);
+  void take_claim(StepNote note);
   Sends prepared();
+  Sends revoke();
+  Sends revoked(const api::Result<StepNote>& note);
   Sends refused(bool has_given_up_call);
   Sends decide();
   Sends decided(api::Result<api::BatchAnswer> answer, const StepNote& note);
   Sends by_record(StepNote note);
   Sends give_up();
+  bool must_revoke() const;
   Sends cancel(TransactionEnd end);
   Sends canceled();
   Sends commit(TransactionId attempt, std::vector<LockName> locks, model::Stamp decided, TransactionEnd end);
@@ -101,12 +122,15 @@ class TransactionAttempt {
   const std::vector<std::vector<uint32_t>> groups_;
   const bool repeated_;
   const bool retries_;
+  std::optional<RequestToken> token_;
 
   State state_ = State::kPreparing;
   size_t waiting_ = 0;  // answers, while preparing
   StepNote home_;       // what the home said while preparing
+  StepNote holder_;     // what the table of tokens said, unless it has granted the claim
   std::optional<api::Error> error_;
   bool refused_ = false;
+  bool is_last_ = false;                           // no earlier request with the token can be decided any more
   bool moved_ = false;                             // parts belong to other partitions by now
   std::vector<LockName> locks_;                    // that this attempt has
   std::vector<LockName> doubtful_;                 // items that it may have locked

@@ -36,22 +36,24 @@ bool read_transaction_id(capnp::Data::Reader in, TransactionId& out) {
   return true;
 }
 
+void write_lock_name(schemas::LockName::Builder out, const LockName& lock) {
+  out.setTable(data_of(lock.table));
+  out.setKey(data_of(lock.key));
+  out.setAt(lock.at.micros);
+  out.setTableId(lock.table_id.value);
+}
+
 void write_locks(capnp::List<schemas::LockName>::Builder out, const std::vector<LockName>& locks) {
-  for (uint i = 0; i < out.size(); ++i) {
-    out[i].setTable(data_of(locks[i].table));
-    out[i].setKey(data_of(locks[i].key));
-    out[i].setAt(locks[i].at.micros);
-    out[i].setTableId(locks[i].table_id.value);
-  }
+  for (uint i = 0; i < out.size(); ++i) write_lock_name(out[i], locks[i]);
+}
+
+LockName read_lock_name(schemas::LockName::Reader in) {
+  return {std::string(view_of(in.getTable())), std::string(view_of(in.getKey())), {in.getAt()}, model::TableId(in.getTableId())};
 }
 
 std::vector<LockName> read_locks(capnp::List<schemas::LockName>::Reader in) {
   std::vector<LockName> locks;
-  for (auto lock : in)
-    locks.push_back({std::string(view_of(lock.getTable())),
-                     std::string(view_of(lock.getKey())),
-                     {lock.getAt()},
-                     model::TableId(lock.getTableId())});
+  for (auto lock : in) locks.push_back(read_lock_name(lock));
   return locks;
 }
 
@@ -118,7 +120,8 @@ std::string transaction_record_key(std::string_view home_key, const TransactionI
 }
 
 std::string encode_transaction_record(std::string_view key, const TransactionRecord& record) {
-  capnp::MallocMessageBuilder message(words_for(size_of_locks(record.locks) + 24 * record.given_up.size()));
+  const size_t claim_bytes = record.claim ? 96 + record.claim->home.table.size() + record.claim->home.key.size() : 0;
+  capnp::MallocMessageBuilder message(words_for(size_of_locks(record.locks) + 24 * record.given_up.size() + claim_bytes));
   auto out = message.initRoot<schemas::TransactionRecord>();
   out.setChanged(record.changed.micros);
   if (record.decided) out.setDecided(data_of_id(*record.decided));
@@ -127,6 +130,12 @@ std::string encode_transaction_record(std::string_view key, const TransactionRec
   if (!record.given_up.empty()) {
     auto given_up = out.initGivenUp(static_cast<uint>(record.given_up.size()));
     for (uint i = 0; i < given_up.size(); ++i) given_up.set(i, data_of_id(record.given_up[i]));
+  }
+  out.setRevoked(record.revoked.micros);
+  if (record.claim) {
+    auto claim = out.initClaim();
+    write_lock_name(claim.initHome(), record.claim->home);
+    claim.setBegun(record.claim->begun.micros);
   }
   return sealed(key, flatten(message));
 }
@@ -146,6 +155,8 @@ std::optional<TransactionRecord> decode_transaction_record(std::string_view key,
         for (auto id : in.getGivenUp()) {
           if (!read_transaction_id(id, record.given_up.emplace_back())) return model::Failure(Unreadable{});
         }
+        record.revoked = {in.getRevoked()};
+        if (in.hasClaim()) record.claim = {read_lock_name(in.getClaim().getHome()), {in.getClaim().getBegun()}};
         return record;
       });
   if (!record.ok()) return std::nullopt;
@@ -183,6 +194,11 @@ std::optional<StepNote> decode_step_note(std::string_view bytes) {
   });
   if (!note.ok()) return std::nullopt;
   return std::move(*note);
+}
+
+std::optional<StepNote> step_note_of(const api::Result<api::Answer>& response) {
+  const auto* parts = response.ok() ? std::get_if<api::BatchAnswer>(&*response) : nullptr;
+  return parts != nullptr ? decode_step_note(parts->note) : std::nullopt;
 }
 
 }  // namespace stator::cluster

@@ -2,7 +2,7 @@
 //
 //   kLock         item key                      what the item will be once the transaction is decided, and who decides
 //   kTransaction  item key | transaction 16 B   the record, under the transaction's first item: what was decided, what never will
-//   be
+//                                               be. In the table of tokens: which home may decide (token_claims.h)
 //
 // A row ends with a checksum over its key and the rest of it. Beside them the note by which a partition answers a step. Values
 // and their bytes; pure.
@@ -45,12 +45,20 @@ std::string encode_lock(std::string_view key, const Lock& lock);
 // nullopt where the value is damaged, or of another key.
 std::optional<Lock> decode_lock(std::string_view key, std::string_view value);
 
+// Which request has a token.
+struct TokenClaim {
+  LockName home;       // its first item; `at` is the stamp of the entry that made the claim, and names it
+  model::Stamp begun;  // as TransactionNames::begun
+};
+
 struct TransactionRecord {
   model::Stamp changed;                  // once it is decided, the stamp of the decision
   std::optional<TransactionId> decided;  // the attempt that was committed
   TransactionId digest{};
   std::vector<LockName> locks;
   std::vector<TransactionId> given_up;
+  model::Stamp revoked = {};             // claims up to this one decide nothing here any more
+  std::optional<TokenClaim> claim = {};  // only in the table of tokens
 
   bool has_given_up(const TransactionId& id) const;
 };
@@ -65,6 +73,7 @@ enum class StepState : uint8_t {  // on the wire: never reuse a number
   kGivenUp = 4,      // the attempt: it is never decided, another one may be
   kCallGivenUp = 5,  // the client's call: it was answered with a refusal
   kMismatch = 6,     // the token was used for another request
+  kSuperseded = 7,   // a later request has come with the token, so this one is never decided
 };
 
 // What a read saw of an item. Two that are equal saw the same: nothing happened to the item between them.
@@ -78,11 +87,13 @@ struct ReadMark {
 struct StepNote {
   StepState state = StepState::kDone;
   TransactionId attempt{};
-  std::vector<LockName> locks = {};  // kLock: one a part. kDecided: what may not be committed yet
+  std::vector<LockName> locks = {};  // kLock: one a part. kDecided: what may not be committed yet. kClaim: the earlier claim
   std::vector<ReadMark> marks = {};  // of reads, one a part
-  model::Stamp decided = {};         // of kDecide that is done, and with kDecided: the stamp of the decision
+  model::Stamp decided = {};  // of kDecide that is done, and with kDecided: the stamp of the decision. kClaim: of the claim
 };
 std::string encode_step_note(const StepNote& note);
 std::optional<StepNote> decode_step_note(std::string_view bytes);
+// Of a partition's response to a step. Nothing if that is an error or cannot be read.
+std::optional<StepNote> step_note_of(const api::Result<api::Answer>& response);
 
 }  // namespace stator::cluster

@@ -11,6 +11,7 @@
 #include "api/operations/shared/common.h"
 #include "cluster/log/operation_size.h"
 #include "cluster/transactions/change_stamps.h"
+#include "cluster/transactions/token_claims.h"
 #include "cluster/transactions/transaction_rows.h"
 #include "model/assert.h"
 #include "model/item_codec.h"
@@ -86,7 +87,7 @@ api::EvaluatedParts evaluate_parts_of(const StepContext& context, const Transact
 }
 
 bool is_too_old(const StepContext& context, const TransactionStepRequest& step) {
-  return step.names->begun.micros + kAttemptMicrosMax < context.stamp.micros;
+  return step.names->begun.micros + kAttemptMicrosMax < context.now.micros;
 }
 
 api::Evaluation too_old() { return api::service_unavailable("A step of the transaction arrived too late", 0).error; }
@@ -229,6 +230,7 @@ std::optional<StepNote> settled(const TransactionStepRequest& step, const Transa
     if (*record.decided != step.names->attempt && record.digest != step.digest) return StepNote{.state = StepState::kMismatch};
     return decision_of(record);
   }
+  if (step.claim != model::Stamp{} && step.claim <= record.revoked) return StepNote{.state = StepState::kSuperseded};
   if (record.has_given_up(step.names->call)) return StepNote{.state = StepState::kCallGivenUp};
   if (record.has_given_up(step.names->attempt) || record.given_up.size() >= kGivenUpMax)
     return StepNote{.state = StepState::kGivenUp};
@@ -249,8 +251,11 @@ api::Effects with_record(const StepContext& context, const TransactionRecord& re
 }
 
 void give_up(const TransactionStepRequest& step, TransactionRecord& record) {
+  // A revoked claim covers the attempts under it, and takes no place in the list.
+  const bool revokes = step.phase == TransactionPhase::kGiveUp && step.claim != model::Stamp{};
+  if (revokes) record.revoked = std::max(record.revoked, step.claim);
   for (const TransactionId& id : {step.names->attempt, step.names->call}) {
-    const bool meant = id == step.names->attempt || step.repeated;
+    const bool meant = id == step.names->attempt ? !revokes : step.repeated;
     if (meant && !record.has_given_up(id) && record.given_up.size() < kGivenUpMax) record.given_up.push_back(id);
   }
 }
@@ -297,10 +302,10 @@ api::Evaluation judge_or_decide(const StepContext& context, const TransactionSte
 // Asked by a coordinator that gives up, and by whoever holds a lock that is too old.
 api::Evaluation give_up(const StepContext& context, const TransactionStepRequest& step, TransactionRecord record) {
   if (record.decided) return api::Answer(answer_of(decision_of(record), read_answers(context, step)));
-  const size_t known = record.given_up.size();
+  const std::pair known(record.given_up.size(), record.revoked);
   give_up(step, record);
   api::BatchAnswer answer = answer_of({.state = StepState::kGivenUp}, silent_parts(step));
-  if (record.given_up.size() == known) return api::Answer(std::move(answer));
+  if (std::pair(record.given_up.size(), record.revoked) == known) return api::Answer(std::move(answer));
   record.changed = context.stamp;
   return with_record(context, record, std::move(answer));
 }
@@ -312,14 +317,25 @@ api::Evaluation finish(const StepContext& context, const TransactionStepRequest&
   return with_record(context, record, std::move(answer));
 }
 
+// The sender has found the record old as it was at `decided` (record_ages.h).
 api::Evaluation forget(const StepContext& context, const TransactionStepRequest& step, const TransactionRecord& record) {
   api::BatchAnswer answer = answer_of({}, silent_parts(step));
-  const bool goes = record.locks.empty() && record.changed.micros + kTransactionRecordMicros < context.stamp.micros;
+  const bool goes = record.locks.empty() && record.changed == step.names->decided;
   if (context.record.empty() || !goes) return api::Answer(std::move(answer));
   api::Effects effects;
   effects.rows.push_back({model::RowKind::kTransaction, context.keys.back(), std::nullopt});
   effects.answer = std::move(answer);
   return effects;
+}
+
+api::Evaluation claim_token(const StepContext& context, const TransactionStepRequest& step, TransactionRecord record) {
+  if (is_too_old(context, step)) return too_old();
+  ClaimVerdict verdict = judge_claim(step, record.claim, context.stamp);
+  api::BatchAnswer answer = answer_of(std::move(verdict.note), silent_parts(step));
+  if (!verdict.claim) return api::Answer(std::move(answer));
+  record.changed = context.stamp;
+  record.claim = std::move(verdict.claim);
+  return with_record(context, record, std::move(answer));
 }
 
 // --- reads
@@ -365,9 +381,9 @@ api::Evaluation refuse_step(const StepContext& context, const TransactionStepReq
 }
 
 api::Evaluation evaluate_step(const StepContext& context, const TransactionStepRequest& step) {
-  STATOR_ASSERT(context.keys.size() == step.parts.size() + (step.is_at_home() ? 1 : 0), "a key a part, and the record's");
+  STATOR_ASSERT(context.keys.size() == step.items() + (step.has_record() ? 1 : 0), "a key an item, and the record's");
   TransactionRecord record;
-  if (step.is_at_home() && !context.record.empty()) {
+  if (step.has_record() && !context.record.empty()) {
     auto stored = decode_transaction_record(context.keys.back(), context.record);
     if (!stored) return damaged();
     record = std::move(*stored);
@@ -390,6 +406,8 @@ api::Evaluation evaluate_step(const StepContext& context, const TransactionStepR
       return finish(context, step, std::move(record));
     case TransactionPhase::kForget:
       return forget(context, step, record);
+    case TransactionPhase::kClaim:
+      return claim_token(context, step, std::move(record));
     case TransactionPhase::kRead:
     case TransactionPhase::kReadAgain:
       return read(context, step);

@@ -23,6 +23,8 @@ namespace stator::cluster {
 inline constexpr uint64_t kAttemptMicrosMax = 300'000'000;
 // For so long a record says what came of its transaction: what the service promises of a ClientRequestToken.
 inline constexpr uint64_t kTransactionRecordMicros = 600'000'000;
+// A claim outlasts the record of any decision that was made under it.
+inline constexpr uint64_t kTokenClaimMicros = kAttemptMicrosMax + kTransactionRecordMicros;
 // More than so many attempts of one transaction are not told apart any more: then none is decided.
 inline constexpr size_t kGivenUpMax = 64;
 
@@ -32,10 +34,11 @@ struct StepContext {
   const api::ItemView& items;
   const Locks& locks;
   Deletions& deletions;
-  const std::vector<std::string>& keys;  // of the parts; then the record's, where the step is at home
+  const std::vector<std::string>& keys;  // as rows_of_step() returns them
   std::string_view record;               // its value; empty: there is none
   model::Stamp stamp;                    // of the entry that will hold the effects
   bool repeated = false;                 // an earlier copy of this request may still come
+  model::Stamp now = stamp;              // by the clock, which is behind the stamps after it was set back
   // Takes what the step costs, where its table is throttled; or says why it must not be done.
   std::function<std::optional<api::Error>(const api::EvaluatedParts&)> charge = nullptr;
 };

@@ -107,6 +107,7 @@ void write_forwarded_step(const api::TransactionStepRequest& step, const raft::R
   out.setDigest(forwarded_id_data(step.digest));
   out.setRepeated(step.repeated);
   out.setHandlesConflicts(step.handles_conflicts);
+  out.setClaim(step.claim.micros);
   out.setVoucherReplica(voucher.replica.value);
   out.setVoucherTerm(voucher.term);
   auto locks = out.initLocks(static_cast<uint>(step.locks.size()));
@@ -126,6 +127,7 @@ std::optional<std::string> build_forwarded_write(const Forward& forward, const a
   out.setPartition(forward.partition.value);
   out.setRequestId(forwarded_id_data(forward.request_id));
   out.setRepeated(forward.repeated);
+  out.setAttempt(forward.attempt);
   out.setRegion(data_of(request.region));
   out.setTable(data_of(table));
   fill(out);
@@ -293,12 +295,13 @@ std::shared_ptr<api::Request> read_forwarded_step(WireStep::Reader in, std::stri
   if (step->has_clients_parts()) {
     if (!read_step_actions(in.getActions(), table, *step)) return nullptr;
   } else {
-    if (step->locks.empty()) return nullptr;
+    if (step->locks.empty() || (step->phase == Phase::kClaim && step->locks.size() != 1)) return nullptr;
     step = api::new_step(step->phase, step->names, std::move(step->locks));
   }
   if (!read_forwarded_id(in.getDigest(), step->digest)) return nullptr;
   step->repeated = in.getRepeated();
   step->handles_conflicts = in.getHandlesConflicts();
+  step->claim = {in.getClaim()};
   sent.parts.resize(step->parts.size());
   std::iota(sent.parts.begin(), sent.parts.end(), 0);
   return step;
@@ -309,6 +312,7 @@ bool read_forwarded_write(schemas::ForwardedWrite::Reader in, ForwardedWrite& ou
   if (table.size() > model::kTableArnSizeMax || !read_forwarded_id(in.getRequestId(), out.forward.request_id)) return false;
   out.forward.partition = model::PartitionId(in.getPartition());
   out.forward.repeated = in.getRepeated();
+  out.forward.attempt = in.getAttempt();
   std::shared_ptr<api::Request> request;
   if (in.isSingle()) {
     request = read_forwarded_action(in.getSingle(), table);

@@ -229,6 +229,7 @@ std::string encode_forward(const Forward& forward) {
   out.setRequestId({forward.request_id.data(), forward.request_id.size()});
   out.setRegion(text_of(forward.region));
   out.setRepeated(forward.repeated);
+  out.setAttempt(forward.attempt);
   out.setStep(forward.step);
   out.setTyped(forward.typed);
   out.setAppliedMin(forward.applied_min);
@@ -265,6 +266,7 @@ model::Result<Forward, WireError> decode_forward(std::string_view body) {
     std::memcpy(forward.request_id.data(), in.getRequestId().begin(), forward.request_id.size());
     forward.region = view_of_text(in.getRegion());
     forward.repeated = in.getRepeated();
+    forward.attempt = in.getAttempt();
     forward.step = in.getStep();
     forward.typed = in.getTyped();
     forward.applied_min = in.getAppliedMin();

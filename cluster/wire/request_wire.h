@@ -30,7 +30,7 @@ namespace stator::cluster {
 
 // A bit of net::LinkIdentity::features: the node plans statements that are forwarded to it. On the wire: never reuse one.
 inline constexpr uint64_t kReadsStatements = 2;
-// Another one: the node responds to TransactionPhase::kInquire.
+// Another one, without which version 0.2.0 does not send TransactionPhase::kInquire to a node.
 inline constexpr uint64_t kReadsInquiries = 8192;
 
 // Frame kinds of the link (net/link/link.h). On the wire: never reuse a number. 32 and above: init_messages.h.
@@ -73,6 +73,7 @@ struct Forward {
   bool typed = false;  // `body` is a message of the operation's schema, and the response may be one too
   raft::Index applied_min = 0;  // a follower that has applied this may serve the read; 0: only the leader may
   raft::ReadVoucher voucher = {};  // of the sender's replica, for a consistent read
+  uint8_t attempt = 0;             // Command::attempt
 };
 
 struct Report {

@@ -119,7 +119,9 @@ void FaultGate::execute(api::RequestPtr request, CallContext context, Done done)
   const std::vector<std::string_view> tables = tables_of_parts(*request);
   const FaultVerdict verdict = faults_.decide(*request->operation, tables);
   if (verdict.delay.count() != 0) done = delayed(std::move(done), Clock::now() + verdict.delay, context.trace);
-  if (verdict.refusal) return done(injected_refusal(*request, verdict, tables));
+  // The test has asked for this error, also for the SDK's retries.
+  if (verdict.refusal)
+    return done(api::with_cause(api::ErrorCause::kNoAttemptApplied, injected_refusal(*request, verdict, tables)));
   if (auto admitted = faults_.admit(*request, tables); !admitted) {
     if (dynamic_cast<const partiql::StatementListRequest*>(request.get()) == nullptr)
       return done(api::Failure(std::move(admitted).error()));

@@ -31,6 +31,7 @@ struct CallContext {
   std::array<uint8_t, 16> request_id{};
   bool client_retry_id = false;
   bool repeated = false;  // an earlier attempt of the same call may still be on its way
+  uint8_t attempt = 0;    // which of the client's attempts this is, from 1; 0: not known
   std::chrono::steady_clock::time_point deadline;  // the answer is of no use later
   // Of this thread, from the same dispatcher's new_batch(): the request may start as late as its flush().
   // Null: it starts at once.
@@ -43,7 +44,7 @@ struct CallContext {
   std::shared_ptr<os::RequestTrace> trace;  // null if the node itself asks
   // Both are 0 without --dev. They keep a transaction's token from counting after a reset.
   uint64_t token_scope = 0;          // equal tokens of different scopes are unrelated
-  uint64_t tokens_since_micros = 0;  // the node disregards the tokens that it saw earlier
+  model::TableId oldest_table = {};  // a transaction that began in a table with a lower id has given its token back
 };
 
 // Called exactly once, from any thread; must not be called while holding a lock that execute() takes.

@@ -50,8 +50,7 @@ std::optional<api::Error> refuse_if_stale(Exchange& exchange) {
   const model::ShedReason reason = ticket.reason_to_drop(steady_clock::now());
   if (reason == model::ShedReason::kNone) return std::nullopt;
   trace.set_shed(reason);
-  const Attempt attempt = attempt_of(exchange.request());
-  return shed_error(reason, {}, !attempt.invocation_id.empty() && !attempt.first);
+  return shed_error(reason, {});
 }
 
 }  // namespace
@@ -258,7 +257,8 @@ CallContext Gateway::context(Exchange& exchange, steady_clock::time_point start)
   const Attempt attempt = attempt_of(request);
   out.client_retry_id = !attempt.invocation_id.empty();
   if (out.client_retry_id) {
-    out.repeated = !attempt.first;
+    out.repeated = attempt.is_retry();
+    out.attempt = attempt.number;
     const CredentialScope scope =
         credential_scope(request.header("authorization").value_or(std::string_view()));
     out.request_id =
@@ -266,6 +266,7 @@ CallContext Gateway::context(Exchange& exchange, steady_clock::time_point start)
                               request.header("x-amz-target").value_or(std::string_view()), request.body);
   } else {
     out.request_id = responder_.ids(exchange.worker()).next();
+    out.attempt = 1;
   }
   return out;
 }

@@ -22,7 +22,10 @@ CredentialScope credential_scope(std::string_view authorization);
 // Ruby they begin with "amz-sdk-", of PHP and Android with "aws-sdk-".
 struct Attempt {
   std::string_view invocation_id;  // the same for all attempts of the call; empty: not said
-  bool first = false;              // none came before. False where nothing is said of it
+  uint8_t number = 0;              // from 1; 0: not said, or too high
+
+  // Whether an earlier attempt with this id may exist.
+  bool is_retry() const { return !invocation_id.empty() && number != 1; }
 };
 // Views into the request.
 Attempt attempt_of(const HttpRequest& request);

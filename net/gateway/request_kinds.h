@@ -34,4 +34,11 @@ inline bool is_read(const api::Request& request) {
   return false;
 }
 
+// `request` is null if it has not been parsed. A batch or a statement then counts as a write.
+inline bool may_write_items(const api::Operation& operation, const api::Request* request) {
+  if (!is_on_items(operation) || operation.kind() == api::OperationKind::kPage) return false;
+  if (request != nullptr) return !is_read(*request);
+  return operation.kind() != api::OperationKind::kItem || static_cast<const api::ItemOperation&>(operation).writes();
+}
+
 }  // namespace stator::net

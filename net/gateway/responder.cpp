@@ -8,6 +8,7 @@
 #include "api/access/session.h"
 #include "api/json.h"
 #include "api/registry/internal_operations.h"
+#include "api/write_outcome.h"
 #include "model/text.h"
 #include "net/gateway/region_gate.h"
 #include "net/gateway/request_kinds.h"
@@ -88,7 +89,10 @@ void Responder::answer(Exchange exchange, const ServedOperation& served, const a
   send(std::move(exchange), std::move(response), outcome);
 }
 
-void Responder::error(Exchange exchange, const ServedOperation* served, const api::Error& error, const api::Request* request) {
+void Responder::error(Exchange exchange, const ServedOperation* served, const api::Error& refusal, const api::Request* request) {
+  const bool is_retried_write =
+      served != nullptr && may_write_items(*served->operation, request) && attempt_of(exchange.request()).is_retry();
+  const api::Error error = is_retried_write ? api::with_earlier_attempt(refusal) : refusal;
   metrics_.count_error(served, error, request);
   HttpResponse response;
   response.status = api::error_shape(error.code).http_status;

@@ -25,7 +25,7 @@ class Responder {
   // These three also count the request.
   void answer(Exchange exchange, const ServedOperation& served, const api::Request& request, const api::Answer& answer,
               std::chrono::steady_clock::time_point start);
-  void error(Exchange exchange, const ServedOperation* served, const api::Error& error, const api::Request* request = nullptr);
+  void error(Exchange exchange, const ServedOperation* served, const api::Error& refusal, const api::Request* request = nullptr);
   void expired_token(Exchange exchange, const ServedOperation& served);
 
   void preflight(Exchange exchange);

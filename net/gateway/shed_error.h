@@ -10,11 +10,9 @@
 namespace stator::net {
 
 // `backlog`: how long the queue needs for the work that it holds. An earlier retry would only use up the client's attempts.
-// `repeated`: an earlier attempt of this write may have taken effect, so a 503, which promises that nothing was done, is wrong.
-inline api::Error shed_error(model::ShedReason reason, os::WorkClock::duration backlog, bool repeated) {
+inline api::Error shed_error(model::ShedReason reason, os::WorkClock::duration backlog) {
   constexpr int64_t kHintMinMs = 100;
   constexpr int64_t kHintMaxMs = 5000;  // SDKs add no more than this
-  if (repeated) return api::internal_error("The request waited too long; the outcome of its earlier attempt is unknown").error;
   const char* message = "The node is overloaded and cannot serve the request in time; retry later";
   if (reason == model::ShedReason::kExpired) message = "The request timed out before its turn came; retry later";
   if (reason == model::ShedReason::kAbandoned) message = "The client closed its connection while the request was waiting";

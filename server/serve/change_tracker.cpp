@@ -45,7 +45,7 @@ void ChangeTracker::execute(api::RequestPtr request, net::CallContext context, n
   if (!period_->keys.empty()) note(request, keys);
   // Tables that outlast a reset remember ids and tokens. Where none does, every node can tell a reset by the age of the tables.
   context.token_scope = sees_all_ ? period_->number : 0;
-  context.tokens_since_micros = oldest_table_micros_;
+  context.oldest_table = oldest_table_;
   if (context.client_retry_id) {
     for (size_t i = 0; i < sizeof context.token_scope; ++i)
       context.request_id[i] ^= static_cast<uint8_t>(context.token_scope >> (8 * i));
@@ -123,15 +123,15 @@ void ChangeTracker::give_up(const std::string& table) {
 }
 
 void ChangeTracker::state_changed(std::shared_ptr<const cluster::ClusterState> state) {
-  uint64_t oldest = 0;
+  model::TableId oldest;
   if (!sees_all_) {
     for (const auto& [name, table] : state->tables) {
-      if (!table.hidden() && (oldest == 0 || table.created.micros < oldest)) oldest = table.created.micros;
+      if (!table.hidden() && (!oldest || table.id < oldest)) oldest = table.id;
     }
   }
   const os::MutexLock lock(mutex_);
   state_ = std::move(state);
-  oldest_table_micros_ = oldest;
+  oldest_table_ = oldest;
 }
 
 std::shared_ptr<const cluster::ClusterState> ChangeTracker::state() const {

@@ -74,7 +74,7 @@ class ChangeTracker final : public net::Dispatcher {
   net::Dispatcher* node_ = nullptr;
   mutable os::Mutex mutex_;
   std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);
-  uint64_t oldest_table_micros_ GUARDED_BY(mutex_) = 0;
+  model::TableId oldest_table_ GUARDED_BY(mutex_);
   std::shared_ptr<Period> period_ GUARDED_BY(mutex_);
 };
 

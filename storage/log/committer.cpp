@@ -10,6 +10,8 @@ namespace stator::storage {
 
 namespace {
 
+constexpr std::chrono::milliseconds kCompanyTimeout{2};
+
 Error stopped_committer() { return Error{ErrorCode::kClosed, "The committer has stopped", {}}; }
 
 }  // namespace
@@ -100,6 +102,7 @@ void Committer::run() {
       executor_.set_waiting(queue_.has_work());
       changed_.wait(lock, [this] { return queue_.has_work() || stopping_; });
       if (!queue_.has_work()) break;
+      if (queue_.awaits_company()) changed_.wait_for(lock, kCompanyTimeout, [this] { return !queue_.awaits_company() || stopping_; });
       batch = queue_.take();
       executor_.set_waiting(true);  // clients wait for the batch that is being written, too
       waits_.set_waiting(queue_.waiting() != 0);

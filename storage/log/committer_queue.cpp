@@ -1,6 +1,7 @@
 // The committer's decisions (committer_queue.h). Pure.
 #include "storage/log/committer_queue.h"
 
+#include <algorithm>
 #include <unordered_set>
 
 #include "model/assert.h"
@@ -14,6 +15,10 @@ CommitterQueue::Offer CommitterQueue::offer(Submission& submission) {
   waiting_bytes_ += bytes;
   waiting_.push_back({std::move(submission), bytes});
   return Offer::kAccepted;
+}
+
+bool CommitterQueue::awaits_company() const {
+  return std::ranges::all_of(waiting_, [](const Waiting& one) { return one.submission.awaits_company; });
 }
 
 CommitBatch CommitterQueue::take() {

@@ -25,6 +25,7 @@ using Committed = std::function<void(const Result<void>&)>;
 struct Submission {
   LogUpdate update;
   Committed committed;
+  bool awaits_company = false;  // another submission is about to follow, and nobody waits for this one alone
 };
 
 struct CommitterLimits {
@@ -51,6 +52,8 @@ class CommitterQueue {
   Offer offer(Submission& submission);
 
   bool has_work() const { return !waiting_.empty() && !writing_ && !failed_; }
+  // Whether the next batch had better wait for another submission. Requires has_work().
+  bool awaits_company() const;
   // The next batch. Requires has_work().
   CommitBatch take();
   // The batch that was taken is durable, or failed. On failure: the callbacks of everything that still waits,

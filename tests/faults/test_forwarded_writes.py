@@ -107,7 +107,7 @@ def check_upgrade(cluster, use_new_version):
     second = {"TableName": "retried", "Key": KEY | {"p": {"S": "second"}}}
     succeed(cluster.ports()[0], "DeleteItem", second)
 
-    wait_until(lambda: "the cluster writes format 13" in cluster.run("finalize-version", code=None).stdout, "all are registered")
+    wait_until(lambda: "the cluster writes format 14" in cluster.run("finalize-version", code=None).stdout, "all are registered")
     wait_until(lambda: not forwards_json(cluster, "retried"), "typed messages are forwarded")
     assert add_once(cluster, "retried", "before") == 1
     assert add_once(cluster, "retried", "after") == 2
@@ -121,6 +121,6 @@ def test_both_forms_have_the_same_answers_and_effects(own_cluster):
     cluster = own_cluster(env={**os.environ, "STATOR_TEST_FORMAT_MAX": "6"})
 
     def use_new_version():
-        cluster.env = {**os.environ, "STATOR_TEST_FORMAT_MAX": "13"}
+        cluster.env = {**os.environ, "STATOR_TEST_FORMAT_MAX": "14"}
 
     check_upgrade(cluster, use_new_version)

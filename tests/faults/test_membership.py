@@ -151,24 +151,24 @@ def test_a_dead_nodes_replicas_are_made_anew(own_cluster):
 @pytest.mark.timeout(900)
 def test_a_new_version_is_written_once_all_read_it(own_cluster, progress):
     """A build that says that it reads one format more than this one stands for the next version."""
-    next_version = {**os.environ, "STATOR_TEST_FORMAT_MAX": "14"}
+    next_version = {**os.environ, "STATOR_TEST_FORMAT_MAX": "15"}
     cluster = own_cluster()
     table = tables.create(cluster.client())
     writers = Writers(cluster, table).start()
     writers.wait_for_progress()
-    assert "the cluster writes format 13" in cluster.run("finalize-version").stdout
+    assert "the cluster writes format 14" in cluster.run("finalize-version").stdout
     cluster.env = next_version
     cluster.restart(1)  # two versions in one cluster
     writers.wait_for_progress()
     wait_until(
-        lambda: "reads formats up to 13: start it with the new version first"
+        lambda: "reads formats up to 14: start it with the new version first"
         in cluster.run("finalize-version", code=None).stderr,
         "the cluster knows that node 1 is of the next version",
     )
     done = cluster.rolling_restart(next_version)
     progress(done.stdout.strip())
     wait_until(
-        lambda: "the cluster writes format 14" in cluster.run("finalize-version", code=None).stdout, "all are registered"
+        lambda: "the cluster writes format 15" in cluster.run("finalize-version", code=None).stdout, "all are registered"
     )
     writers.wait_for_progress()
     writers.stop()
@@ -176,9 +176,9 @@ def test_a_new_version_is_written_once_all_read_it(own_cluster, progress):
     writers.check()
 
     # The version before does not come back: it would stop at the first entry.
-    cluster.env = {**os.environ, "STATOR_TEST_FORMAT_MAX": "13"}
+    cluster.env = {**os.environ, "STATOR_TEST_FORMAT_MAX": "14"}
     refused = cluster.run("restart", 2, code=1)
-    assert "format 14, and this version reads up to 13" in refused.stderr
+    assert "format 15, and this version reads up to 14" in refused.stderr
     cluster.down.add(2)
     cluster.env = next_version
     cluster.restart(2)

@@ -95,8 +95,7 @@ def test_no_read_misses_what_an_earlier_one_saw(own_nodes):
     *names, third = create_counters(nodes)
     with counting(nodes.client(nodes.leader_of(third)), names):
         missed = {name: misses(nodes, names, read) for name, read in READS.items()}
-    # A busy machine can keep a home from responding in time.
-    assert sum(missed.values()) <= sum(nodes.metric(number, UNRESOLVED) for number in nodes.numbers), missed
+    assert not any(missed.values()), missed
 
 
 @pytest.mark.timeout(2 * 3600)  # The first run builds the previous release.
@@ -111,7 +110,5 @@ def test_gets_work_while_the_home_runs_the_previous_release(own_nodes):
         wait_until(lambda: {nodes.leader_of(table) for table in names} == {1, 2, 3}, "each node leads a table")
         led_by = {nodes.leader_of(table): table for table in names}
         pair = [led_by[3], led_by[1]]
-        before = nodes.metric(1, UNRESOLVED)
         with counting(nodes.client(2), pair):
-            missed = misses(nodes, pair, get)
-        assert missed <= nodes.metric(1, UNRESOLVED) - before
+            assert misses(nodes, pair, get) == 0

@@ -26,21 +26,26 @@ Result<void> Batch::check_keys(const Request& request, const std::vector<std::st
 
 Result<Answer> Batch::combine(const Request& request, BatchAnswer parts) const {
   STATOR_ASSERT(parts.parts.size() == batch_request(request).parts.size(), "an answer a part");
-  // The first one; but that an outcome is unknown comes before all that say that nothing was done.
-  const Error* told = nullptr;
-  size_t answered = 0;
+  const Error* unknown = nullptr;  // each is the first of its kind
+  const Error* permanent = nullptr;
+  const Error* temporary = nullptr;
+  bool any_done = false;
   for (const auto& part : parts.parts) {
     const auto* error = std::get_if<Error>(&part);
-    if (error == nullptr) {
-      ++answered;
-    } else if (!is_retriable(*error)) {
-      return Failure(*error);
-    } else if (told == nullptr || (error->code == ErrorCode::kInternalServerError && told->code != error->code)) {
-      told = error;
-    }
+    any_done |= error == nullptr;
+    if (error == nullptr) continue;
+    const Error*& first = error->code == ErrorCode::kInternalServerError ? unknown : is_retriable(*error) ? temporary : permanent;
+    if (first == nullptr) first = error;
   }
+  // UnprocessedItems promises that its writes were not made, and any error but status 500 promises that of the whole batch. So a
+  // write that is refused for good is only listed if others were made. The client gets its error when it sends it again.
+  const auto& requests = batch_request(request).parts;
+  const bool writes = !requests.empty() && static_cast<const ItemOperation&>(*requests.front()->operation).writes();
+  if (writes && unknown != nullptr) return Failure(*unknown);
+  if (permanent != nullptr && !(writes && any_done)) return Failure(*permanent);
+  const Error* told = unknown != nullptr ? unknown : temporary;
   // No batch has a TransactionConflictException.
-  if (answered == 0 && told != nullptr && told->code != ErrorCode::kTransactionConflict)
+  if (!any_done && told != nullptr && told->code != ErrorCode::kTransactionConflict)
     return Failure(in_region(*told, request.region));
   return Answer(std::move(parts));
 }

@@ -124,7 +124,7 @@ export function partitionsCard(signal, wanted, title = "Partitions") {
     text: (row) => row.table,
     cells: ({ table, partition, health, lag }) => {
       const [name, index, kind] = table.split("/");
-      const hidden = table.endsWith("//journal") ? "journal" : kind === "witness" ? "witness" : "deleted";
+      const hidden = /^\d+$/.test(kind ?? "") ? "deleted" : kind;
       const leader = leaderOf(partition);
       const faults = partition.replicas.flatMap((node) => faultOf(partition, node) ?? []);
       return [

@@ -94,19 +94,18 @@ class LockRules : public testing::Test {
     EXPECT_TRUE(read.find_lock(test_table(), key_of(item), StoredRows(partition_.rows).lock_rows()).ok());
     return read;
   }
-  void inquire(LockedRead& read) {
-    const Names names = read.inquiries().at(0).names;
-    EXPECT_TRUE(read.on_response(0, partition_.answers.at(about(Phase::kInquire, names, names->home()))).ok());
+  void send_step(LockedRead& read) {
+    const LockedRead::Step step = read.steps().at(0);
+    EXPECT_TRUE(read.on_responses({partition_.answers.at(about(step.phase, step.names, step.items.at(0)))}).ok());
   }
   // The counter that the read returns.
-  std::string end_get(const LockedRead& read, const std::string& item) const {
-    const StoredRows stored(partition_.rows);
-    const api::StoredItemPtr found = *LockedRead::View(read, stored, stored.lock_rows()).get(key_of(item));
+  std::string end_get(LockedRead& read, const std::string& item) {
+    while (!read.steps().empty()) send_step(read);
+    const api::StoredItemPtr found = StoredRows(partition_.rows).item(key_of(item));
     return found ? found->item.find("n")->as_n()->to_string() : "absent";
   }
   std::string get(const std::string& item) {
     LockedRead read = begin_get(item);
-    if (!read.inquiries().empty()) inquire(read);
     return end_get(read, item);
   }
   bool may_be_locked(const std::string& item) const {
@@ -120,7 +119,7 @@ class LockRules : public testing::Test {
   const Names first_ = transaction(1);
 };
 
-TEST_F(LockRules, AGetShowsALockFromItsDecisionOnAndAbortsNothing) {
+TEST_F(LockRules, AGetCommitsALockFromItsDecisionOnAndAbortsNothing) {
   write("UpdateItem", add_one("gone"));
   const std::vector locks{lock(first_, "a"), lock(first_, "gone", "Delete")};
   const size_t entries = partition_.log.size();
@@ -131,14 +130,13 @@ TEST_F(LockRules, AGetShowsALockFromItsDecisionOnAndAbortsNothing) {
   lock(transaction(2, "other"), "home");  // the inquiry does not wait there
   EXPECT_EQ(get("a"), "1");
   EXPECT_EQ(get("gone"), "absent");
-  EXPECT_EQ(partition_.item("a"), "absent");
 }
 
 TEST_F(LockRules, AGetIgnoresALateCopyOfALock) {
   const LockName real = lock(first_, "a");
   act(Phase::kDecide, first_, {"home"}, {real});
   LockedRead early = begin_get("a");
-  inquire(early);
+  send_step(early);
   about(Phase::kCommit, first_, real);
   lock(first_, "a");
   EXPECT_EQ(get("a"), "1");
@@ -150,16 +148,36 @@ TEST_F(LockRules, AGetIsConfirmedAgainIfTheHomeHasForgottenTheLock) {
   LockedRead undecided = begin_get("a");
   LockedRead finished = undecided;
   LockedRead dropped = undecided;
-  inquire(undecided);
+  send_step(undecided);
   EXPECT_FALSE(undecided.needs_confirmation());
   act(Phase::kDecide, first_, {"home"}, {held});
   about(Phase::kCommit, first_, held);
   about(Phase::kFinish, first_, first_->home());
-  inquire(finished);
+  send_step(finished);
   EXPECT_TRUE(finished.needs_confirmation());
   EXPECT_EQ(end_get(finished, "a"), "1");
-  EXPECT_TRUE(dropped.on_response(0, api::resource_not_found()).ok());
+  EXPECT_TRUE(dropped.on_responses({api::resource_not_found()}).ok());
   EXPECT_TRUE(dropped.needs_confirmation());
+}
+
+TEST_F(LockRules, AGetFailsUnlessItLearnsTheOutcomeAndItsCommitIsDone) {
+  const LockName held = lock(first_, "a");
+  EXPECT_FALSE(begin_get("a").on_responses({api::service_unavailable("silent", 0)}).ok());
+  act(Phase::kDecide, first_, {"home"}, {held});
+  LockedRead decided = begin_get("a");
+  send_step(decided);
+  EXPECT_EQ(decided.steps().at(0).phase, Phase::kCommit);
+  EXPECT_FALSE(decided.on_responses({api::service_unavailable("silent", 0)}).ok());
+}
+
+TEST_F(LockRules, AGetThatHasFailedAsksOnlyAboutTheLocksThatItMetAndThatRemain) {
+  const LockName held = lock(first_, "a");
+  const LockedRead read = begin_get("a");
+  const auto remaining = [&] { return read.remaining(test_table(), StoredRows(partition_.rows).lock_rows())->steps().size(); };
+  EXPECT_EQ(remaining(), 1U);
+  about(Phase::kCancel, first_, held);
+  lock(transaction(2), "a");
+  EXPECT_EQ(remaining(), 0U);
 }
 
 TEST_F(LockRules, ADeletedHomeStillRespondsToAGet) {
@@ -173,7 +191,7 @@ TEST_F(LockRules, ADeletedHomeStillRespondsToAGet) {
 
 TEST_F(LockRules, AGetAsksNothingAboutACheck) {
   lock(first_, "a", "ConditionCheck", kIfAbsent);
-  EXPECT_TRUE(begin_get("a").inquiries().empty());
+  EXPECT_TRUE(begin_get("a").steps().empty());
 }
 
 TEST_F(LockRules, TheFilterHasALockUntilTheStoreHasItsCommit) {
@@ -237,6 +255,22 @@ TEST_F(LockRules, ASingleWriteWaitsForTwoSeconds) {
   EXPECT_FALSE(partition_.answered(token));
   pass(1);
   EXPECT_EQ(partition_.answer(token), "TransactionConflictException");
+}
+
+TEST_F(LockRules, AWaitEndsWhenTheClockIsSetBack) {
+  lock(first_, "a");
+  const Token token = write("UpdateItem", add_one("a"));
+  partition_.now -= 3600 * kSecond;
+  pass(0);
+  EXPECT_EQ(partition_.answer(token), "TransactionConflictException");
+}
+
+TEST_F(LockRules, AClockThatWasAheadRefusesNoTransaction) {
+  partition_.now += 3600 * kSecond;
+  write("UpdateItem", add_one("a"));
+  EXPECT_EQ(partition_.answer(act(Phase::kLock, first_, {"a"})), "ServiceUnavailable");
+  partition_.now -= 3600 * kSecond;
+  EXPECT_EQ(note(act(Phase::kDecide, first_, {"home"}, {lock(first_, "a")})).state, StepState::kDone);
 }
 
 TEST_F(LockRules, TheYoungerTransactionGivesUpFirst) {
@@ -322,10 +356,11 @@ TEST_F(LockRules, RetriesAtAStuckLockDoNotUseUpAToken) {
   EXPECT_EQ(note(act(Phase::kDecide, transaction(2, "a"), {"a"}, {elsewhere})).state, StepState::kDone);
 }
 
-TEST_F(LockRules, ATokenIsRememberedForTenMinutes) {
+TEST_F(LockRules, ARecordStaysIfItHasChangedSinceItWasFoundOld) {
+  about(Phase::kGiveUp, transaction(1, "home", 2), first_->home());
+  const model::Stamp old = partition_.state.stamp;
   act(Phase::kDecide, first_, {"home"});
-  pass(599 * kSecond);
-  about(Phase::kForget, first_, first_->home());
+  about(Phase::kForget, names_of_send({.locks = {}, .decided = old}, *first_), first_->home());
   restart();
   EXPECT_EQ(note(act(Phase::kDecide, transaction(1, "home", 1), {"home"})).state, StepState::kDecided);
   EXPECT_EQ(get("home"), "1");

@@ -166,8 +166,7 @@ TEST_F(TransactionRules, ADecisionThatWasRefusedStaysRefused) {
 TEST_F(TransactionRules, ARecordStaysWhileItNamesLocks) {
   const LockName elsewhere{"Other", key_of("a"), {kNow}};
   const LockName home{"Tab", key_of("home"), {}};
-  EXPECT_EQ(act(TransactionPhase::kDecide, "home", {elsewhere}).state, StepState::kDone);
-  partition.now += kTransactionRecordMicros + kSecond;
+  know_decision(act(TransactionPhase::kDecide, "home", {elsewhere}).decided);
   about(TransactionPhase::kForget, home);
   const StepNote note = about(TransactionPhase::kGiveUp, home);
   EXPECT_TRUE(is_committed(note, names->attempt, elsewhere));

@@ -3,16 +3,19 @@
 // coordinators (cluster/transactions/transaction.h), and a cluster::Replica with its disk for each partition; only the way
 // between them is the test's. Each write appends its transaction's number to lists, and each read says how long they were:
 // serializability.h finds what no order explains. The partitions' clocks differ, and in the end their logs must show each
-// transaction whole as of any stamp.
+// transaction whole as of any stamp. Most transactions have a token, which a fourth partition keeps. Their clients send them
+// again as new calls while the first may still be under way, and use tokens for other requests too.
 //
 //   STATOR_SIM_RUNS=n, STATOR_SEED=s   as in replica_simulation_test.cpp
 #include <gtest/gtest.h>
 
 #include <functional>
 #include <list>
+#include <set>
 
 #include "cluster/items/item_machine.h"
 #include "cluster/transactions/locked_read.h"
+#include "cluster/transactions/token_claims.h"
 #include "cluster/transactions/transaction.h"
 #include "raft/random.h"
 #include "tests/simulation/replica/archived_log.h"
@@ -29,14 +32,15 @@ using api::TransactionPhase;
 using Outcome = SeenTransaction::Outcome;
 
 constexpr size_t kPartitions = 3;
-constexpr size_t kKeys = 6;  // key i lies in partition i % 3
+constexpr size_t kTokens = kPartitions;  // the index of the partition that keeps the tokens
+constexpr size_t kKeys = 6;              // key i lies in partition i % 3
 constexpr size_t kEventsOfRun = 1'500;
 constexpr uint64_t kRunsDefault = 150;
 constexpr uint64_t kSkewMicros = 60'000;  // at most, between two clocks: the time of several steps
 
 struct Probes {
   uint64_t done = 0, canceled = 0, unknown = 0, reads = 0, repeated = 0, recovered = 0, crashes = 0, orphans = 0, conflicts = 0;
-  uint64_t gets = 0, inquiries = 0, gets_ahead = 0, confirmations = 0;
+  uint64_t gets = 0, inquiries = 0, commits_by_gets = 0, confirmations = 0, mismatches = 0, freed_tokens = 0;
 };
 
 std::string table_name(size_t partition) { return "Tab" + std::to_string(partition); }
@@ -52,7 +56,7 @@ std::string append_to(size_t key, uint64_t number) {
 class World {
  public:
   World(uint64_t seed, Probes& probes) : random_(seed), probes_(probes) {
-    for (size_t i = 0; i < kPartitions; ++i) {
+    for (size_t i = 0; i <= kTokens; ++i) {
       Carrier& partition = *partitions_.emplace_back(std::make_unique<Carrier>());
       partition.config.partition = model::PartitionId(i + 1);
       lead(i);
@@ -71,13 +75,14 @@ class World {
       if (draw >= 8 && draw < 11) begin_plain_write();
       if (draw >= 80) begin_get(random_.between(0, kKeys - 1));
       if (draw == 11) settle_old_locks(impatience_micros_);
-      if (draw == 12 && chance(0.1)) crash(random_.between(0, kPartitions - 1));
+      if (draw == 12 && chance(0.1)) crash(random_.between(0, kTokens));
       pass(random_.between(0, 3'000));
       deliver();
       if (i % 16 == 0) archives_[i % kPartitions].close_time(*partitions_[i % kPartitions]);
     }
     heal();
     if (auto wrong = anomaly(seen_, lists())) throw simulation::Violation(*wrong);
+    check_tokens();
     ArchivedLog::Stamps of_writes;
     for (size_t i = 0; i < kPartitions; ++i) archives_[i].check(*partitions_[i], of_writes);
   }
@@ -91,12 +96,15 @@ class World {
     std::vector<api::RequestPtr> parts;
     std::vector<LockName> items;
     std::vector<std::vector<uint32_t>> groups;
-    api::TransactionId transaction{}, call{};
+    api::TransactionId transaction{}, call{}, digest{};
+    std::optional<RequestToken> token;
+    model::Stamp begun;
     std::shared_ptr<const api::TransactionNames> names;
     std::optional<TransactionAttempt> writing;
     std::optional<TransactionReading> reading;
     bool repeated = false;
-    bool gone = false;  // its node died: nobody receives its answers
+    bool gone = false;       // its node died: nobody receives its answers
+    bool abandoned = false;  // its client has timed out, but its coordinator goes on
     int tries = 0;
   };
   using ClientPtr = std::shared_ptr<Client>;
@@ -121,7 +129,7 @@ class World {
   }
   void pass(uint64_t micros) {
     now_ += micros;
-    for (size_t i = 0; i < kPartitions; ++i) {
+    for (size_t i = 0; i <= kTokens; ++i) {
       Carrier& partition = *partitions_[i];
       partition.now = now_ + skew_[i];
       if (chance(0.1)) partition.replica->end_waits(partition.now);
@@ -171,10 +179,9 @@ class World {
   }
 
   // A step about items by their keys: done where all partitions did it.
-  void ask_items(TransactionPhase phase, std::shared_ptr<const api::TransactionNames> names, const std::vector<LockName>& locks,
-                 bool repeated, Answer answer) {
+  void ask_items(const TransactionSend& send, std::shared_ptr<const api::TransactionNames> names, Answer answer) {
     std::map<size_t, std::vector<LockName>> groups;
-    for (const LockName& lock : locks) groups[static_cast<size_t>(lock.table.back() - '0')].push_back(lock);
+    for (const LockName& lock : send.locks) groups[static_cast<size_t>(lock.table.back() - '0')].push_back(lock);
     struct Gathered {
       size_t waiting;
       api::Result<api::Answer> result;
@@ -183,9 +190,7 @@ class World {
     for (auto& [partition, own] : groups) {
       std::vector<std::string> keys;
       for (const LockName& lock : own) keys.push_back(lock.key);
-      auto step = api::new_step(phase, names, own);
-      step->repeated = repeated;
-      ask(partition, step, std::move(keys), [gathered, answer](api::Result<api::Answer> result) {
+      ask(partition, step_of_items(send, names, own), std::move(keys), [gathered, answer](api::Result<api::Answer> result) {
         if (!result.ok() || gathered->result.ok()) gathered->result = std::move(result);
         if (--gathered->waiting == 0) answer(std::move(gathered->result));
       });
@@ -199,13 +204,15 @@ class World {
       const auto on_reply = [this, client, one](api::Result<api::Answer> result) {
         this->on_reply(client, one, std::move(result));
       };
-      const bool of_actions = one.phase <= TransactionPhase::kDecide || one.phase >= TransactionPhase::kRead;
+      const bool of_actions = one.phase <= TransactionPhase::kDecide || one.phase == TransactionPhase::kRead ||
+                              one.phase == TransactionPhase::kReadAgain;
       if (!of_actions) {
-        ask_items(one.phase, names_of_send(one, *client->names), one.locks, client->repeated, on_reply);
+        ask_items(one, names_of_send(one, *client->names), on_reply);
         continue;
       }
       const std::vector<uint32_t>& members = client->groups[one.group];
       auto step = step_of_actions(one, client->names, client->parts, members);
+      step->digest = client->digest;
       std::vector<std::string> keys;
       for (const uint32_t i : members) keys.push_back(client->items[i].key);
       ask(client->keys[members.front()] % kPartitions, step, std::move(keys), on_reply);
@@ -248,6 +255,7 @@ class World {
     }
     client->keys = std::move(keys);
     client->transaction = client->call = new_id();
+    client->begun = {now_};
     client->seen = seen_.size();
     seen_.push_back({.number = ++numbers_, .begun = ++moment_});
     return client;
@@ -258,7 +266,7 @@ class World {
     names->transaction = client->transaction;
     names->call = client->call;
     names->attempt = new_id();
-    names->begun = client->names && !client->repeated ? client->names->begun : model::Stamp{now_};
+    names->begun = client->begun;
     names->home_table = client->items.front().table;
     names->home_key = client->items.front().key;
     client->names = std::move(names);
@@ -268,13 +276,16 @@ class World {
       client->reading.emplace(client->groups, std::move(earlier));
       return send(client, client->reading->begin());
     }
-    client->writing.emplace(client->names, client->items, client->groups, client->repeated, client->tries < 4 && chance(0.5));
+    auto token = client->writing ? client->writing->token() : client->token;
+    client->writing.emplace(client->names, client->items, client->groups, client->repeated, client->tries < 4 && chance(0.5),
+                            std::move(token));
     send(client, client->writing->begin());
   }
 
   void end(const ClientPtr& client, TransactionEnd end) {
     SeenTransaction& seen = seen_[client->seen];
     if (end == TransactionEnd::kAgain && client->tries < 8) return attempt(client);
+    if (client->abandoned) return;
     api::Result<api::BatchAnswer> answer = client->writing ? client->writing->take_answer() : client->reading->take_answer();
     if (client->reading) {
       if (end != TransactionEnd::kDone) return;
@@ -282,15 +293,18 @@ class World {
       for (size_t i = 0; i < client->keys.size(); ++i) {
         const auto& item = std::get<api::ItemAnswer>(answer->parts[i]).item;
         const model::AttributeValue* list = item ? item->find("l") : nullptr;
-        seen.reads[key_name(client->keys[i])] = list ? list->as_l()->size() : 0;
+        note_read(seen, client->keys[i], list ? list->as_l()->size() : 0);
       }
       seen.outcome = Outcome::kDone;
       seen.ended = ++moment_;
       return;
     }
-    if (!answer.ok() && (answer.error().code == api::ErrorCode::kInternalServerError ||
-                         answer.error().code == api::ErrorCode::kTransactionInProgress))
+    if (!answer.ok() && (api::is_retriable(answer.error()) || answer.error().code == api::ErrorCode::kTransactionInProgress))
       return try_again(client);
+    if (!answer.ok() && answer.error().code == api::ErrorCode::kIdempotentParameterMismatch) {
+      ++probes_.mismatches;
+      mismatched_.insert(client->transaction);
+    }
     const bool done = end == TransactionEnd::kDone || end == TransactionEnd::kRepeated;
     seen.outcome = done ? Outcome::kDone : Outcome::kCanceled;
     seen.ended = ++moment_;
@@ -298,16 +312,41 @@ class World {
     if (end == TransactionEnd::kRepeated) ++probes_.repeated;
   }
 
-  // As an SDK does where the outcome is unknown: the same call, at another node.
+  // Where the outcome is unknown, an SDK sends the same call to another node. A program may also make a new call with the token.
   void try_again(const ClientPtr& before) {
     if (before->tries > 6) {
       ++probes_.unknown;
       return;
     }
     auto client = std::make_shared<Client>(*before);
-    client->repeated = true;
-    client->gone = false;
-    later([this, client] { attempt(client); });
+    client->repeated = !client->token || chance(0.5);
+    if (!client->repeated) client->call = new_id();
+    client->gone = client->abandoned = false;
+    client->writing.reset();
+    later([this, client] {
+      client->begun = {now_};
+      attempt(client);
+    });
+  }
+
+  // A Query returns the stored item, and may come next.
+  void note_read(SeenTransaction& seen, size_t key, size_t length) {
+    if (length > list_of(key).size())
+      throw simulation::Violation("a Query would return less of " + key_name(key) + " than a read");
+    seen.reads[key_name(key)] = length;
+  }
+
+  // Of the requests with one token at most one is done, and only then is another refused for it.
+  void check_tokens() {
+    const Lists all = lists();
+    for (const auto& [token, requests] : by_token_) {
+      const auto is_done = [&](size_t i) { return std::ranges::count(all.at(seen_[i].writes.front()), seen_[i].number) != 0; };
+      const auto done = std::ranges::count_if(requests, is_done);
+      const std::string name = "the token of " + std::to_string(seen_[requests.front()].number);
+      if (done > 1) throw simulation::Violation(name + " was used for several transactions");
+      if (done == 0 && mismatched_.contains(token)) throw simulation::Violation(name + " was not freed");
+      if (done == 1 && !is_done(requests.front())) ++probes_.freed_tokens;
+    }
   }
 
   // --- clients
@@ -345,11 +384,20 @@ class World {
     const ClientPtr client = new_client("TransactWriteItems", actions, keys);
     seen_[client->seen].writes = std::move(writes);
     seen_[client->seen].reads = std::move(reads);
+    if (chance(0.8)) {
+      if (!by_token_.empty() && chance(0.3)) client->transaction = last_token_;
+      last_token_ = client->transaction;
+      client->digest = client->call;
+      client->token = {{table_name(kTokens), token_key(client->transaction)}};
+      by_token_[client->transaction].push_back(client->seen);
+    }
     attempt(client);
-    if (!chance(0.08)) return;
-    later([this, client] {  // its node dies, and the client tries another one
+    if (!chance(0.2)) return;
+    later([this, client] {  // its node dies or is slow, and the client tries another one
       if (client->writing->end() || client->gone) return;
-      client->gone = true;
+      const bool is_ordered = client->token && (client->writing->token()->claim != model::Stamp{} ||
+                                                client->begun.micros + kClaimOrderMicrosMin < now_);
+      (is_ordered ? client->abandoned : client->gone) = true;
       ++probes_.orphans;
       try_again(client);
     });
@@ -406,12 +454,20 @@ class World {
     if ((machine(key % kPartitions).locks().filter() & Locks::filter_bit(row)) != 0) {
       EXPECT_TRUE(get->locked.find_lock(table, row, stored.lock_rows()).ok());
     }
-    if (get->locked.inquiries().empty()) return end_get(*get);
+    if (get->locked.steps().empty()) return end_get(*get);
     ++probes_.inquiries;
     if (chance(0.3)) get->deposed = partitions_[key % kPartitions]->rows;
-    const auto names = get->locked.inquiries().front().names;
-    ask_items(TransactionPhase::kInquire, names, {names->home()}, false, [this, get](const api::Result<api::Answer>& result) {
-      if (!get->locked.on_response(0, result).ok()) return;
+    send_step(get);
+    deliver();  // so that the gets do not slow everything else down
+    deliver();
+  }
+
+  void send_step(const std::shared_ptr<Get>& get) {
+    const LockedRead::Step step = get->locked.steps().front();
+    if (step.phase == TransactionPhase::kCommit) ++probes_.commits_by_gets;
+    ask_items({step.phase, 0, step.items}, step.names, [this, get](const api::Result<api::Answer>& result) {
+      if (!get->locked.on_responses({result}).ok()) return;
+      if (!get->locked.steps().empty()) return send_step(get);
       if (get->locked.needs_confirmation()) {
         ++probes_.confirmations;
         get->deposed.reset();
@@ -419,18 +475,14 @@ class World {
       }
       end_get(*get);
     });
-    deliver();  // so that the gets do not slow everything else down
-    deliver();
   }
 
   void end_get(const Get& get) {
     const StoredRows stored(get.deposed ? *get.deposed : partitions_[get.key % kPartitions]->rows);
-    const api::StoredItemPtr item = *LockedRead::View(get.locked, stored, stored.lock_rows()).get(key_of(key_name(get.key)));
-    const size_t length = item ? item->item.find("l")->as_l()->size() : 0;
+    const api::StoredItemPtr item = stored.item(key_of(key_name(get.key)));
     ++probes_.gets;
-    if (length > list_of(get.key).size()) ++probes_.gets_ahead;
     SeenTransaction& seen = seen_[get.seen];
-    seen.reads[key_name(get.key)] = length;
+    note_read(seen, get.key, item ? item->item.find("l")->as_l()->size() : 0);
     seen.outcome = Outcome::kDone;
     seen.ended = ++moment_;
   }
@@ -457,13 +509,13 @@ class World {
         if (lock.at.micros + age_micros > now_) return;
         const auto names = std::make_shared<const api::TransactionNames>(names_of_lock(lock));
         const LockName name{table_name(i), key, lock.at};
-        ask_items(TransactionPhase::kGiveUp, names, {names->home()}, false, [this, names, name](api::Result<api::Answer> result) {
+        ask_items({TransactionPhase::kGiveUp, 0, {names->home()}}, names, [this, names, name](api::Result<api::Answer> result) {
           const auto note = result.ok() ? decode_step_note(std::get<api::BatchAnswer>(*result).note) : std::nullopt;
           if (!note) return;
           ++probes_.recovered;
           const auto phase = is_committed(*note, names->attempt, name) ? TransactionPhase::kCommit : TransactionPhase::kCancel;
           const auto told = names_of_send({phase, 0, {}, names->attempt, note->decided}, *names);
-          ask_items(phase, told, {name}, false, [](api::Result<api::Answer>) {});
+          ask_items({phase, 0, {name}}, told, [](api::Result<api::Answer>) {});
         });
       });
     }
@@ -486,7 +538,7 @@ class World {
       for (size_t i = 0; i < 4; ++i) deliver();
       if (rounds % 64 == 0) settle_old_locks(1'000'000);
       bool rests = events_.empty();
-      for (size_t i = 0; i < kPartitions; ++i) rests = rests && waiting_[i].empty() && machine(i).locks().empty();
+      for (size_t i = 0; i <= kTokens; ++i) rests = rests && waiting_[i].empty() && machine(i).locks().empty();
       if (rests) return;
     }
     throw simulation::Violation("it does not come to rest");
@@ -497,13 +549,16 @@ class World {
   double loss_ = 0;
   uint64_t impatience_micros_ = 0;
   uint64_t now_ = kNow;
-  std::array<uint64_t, kPartitions> skew_{};  // how far each clock is ahead
+  std::array<uint64_t, kTokens + 1> skew_{};  // how far each clock is ahead
   std::array<ArchivedLog, kPartitions> archives_;
   uint64_t moment_ = 0, numbers_ = 0, ids_ = 0;
   std::vector<std::unique_ptr<Carrier>> partitions_;
-  std::array<std::map<Token, std::function<void(std::optional<api::Result<api::Answer>>)>>, kPartitions> waiting_;
+  std::array<std::map<Token, std::function<void(std::optional<api::Result<api::Answer>>)>>, kTokens + 1> waiting_;
   std::list<std::function<void()>> events_;
   std::vector<SeenTransaction> seen_;
+  std::map<api::TransactionId, std::vector<size_t>> by_token_;  // indexes into seen_
+  std::set<api::TransactionId> mismatched_;
+  api::TransactionId last_token_{};
 };
 
 TEST(TransactionSimulation, IsSerializable) {
@@ -524,10 +579,13 @@ TEST(TransactionSimulation, IsSerializable) {
       "%llu coordinators lost, %llu conflicts of plain writes\n",
       n(probes.done), n(probes.repeated), n(probes.canceled), n(probes.unknown), n(probes.reads), n(probes.recovered),
       n(probes.crashes), n(probes.orphans), n(probes.conflicts));
-  std::printf("%llu gets: %llu met a lock, %llu returned its item, %llu were confirmed twice\n", n(probes.gets),
-              n(probes.inquiries), n(probes.gets_ahead), n(probes.confirmations));
+  std::printf("%llu gets: %llu met a lock, %llu committed it, %llu were confirmed twice\n", n(probes.gets), n(probes.inquiries),
+              n(probes.commits_by_gets), n(probes.confirmations));
+  std::printf("%llu requests met a used token, %llu a freed one\n", n(probes.mismatches), n(probes.freed_tokens));
   if (runs < kRunsDefault) return;
-  EXPECT_GT(probes.gets_ahead, 0u);
+  EXPECT_GT(probes.commits_by_gets, 0u);
+  EXPECT_GT(probes.mismatches, 0u);
+  EXPECT_GT(probes.freed_tokens, 0u);
   EXPECT_GT(probes.confirmations, 0u);
   EXPECT_GT(probes.done, 0u);
   EXPECT_GT(probes.canceled, 0u);

@@ -100,6 +100,21 @@ TEST_F(Batches, NothingWasDoneIsSaidOnlyWhereThatIsKnownOfAllParts) {
   EXPECT_EQ(answer.error().message, "who knows");
 }
 
+TEST_F(Batches, AWriteIsListedOnlyIfItWasNotMadeAndNoRefusalHidesOneThatWas) {
+  const auto request = parse("BatchWriteItem", R"({"RequestItems":{"tab":[{"DeleteRequest":{"Key":{"k":{"S":"1"}}}},
+                                                                          {"DeleteRequest":{"Key":{"k":{"S":"2"}}}}]}})");
+  const auto combined = [&](BatchAnswer parts) {
+    const auto response = operation(*request).combine(*request, std::move(parts));
+    return response.ok() ? written(*request, *response) : response.error().message;
+  };
+  const Error unknown = internal_error("unknown").error;
+  const Error invalid = validation_error("invalid").error;
+  EXPECT_EQ(combined({{ItemAnswer{}, unknown}}), "unknown");
+  EXPECT_EQ(combined({{invalid, unknown}}), "unknown");
+  EXPECT_EQ(combined({{invalid, ItemAnswer{}}}), R"({"UnprocessedItems":{"tab":[{"DeleteRequest":{"Key":{"k":{"S":"1"}}}}]}})");
+  EXPECT_EQ(combined({{throughput_exceeded("later").error, invalid}}), "invalid");
+}
+
 TEST_F(Batches, AResponseHoldsSixteenMegabytes) {
   std::string body = R"({"RequestItems":{"tab":{"Keys":[)";
   for (int i = 0; i < 60; ++i)

@@ -109,6 +109,7 @@ class Carrier {
       ++abandoned;
     }
     move_to(pieces, out.snapshot_pieces);
+    move_to(out.answers, out.early_answers);
     for (Answered& answered : out.answers) {
       EXPECT_FALSE(answers.contains(answered.token)) << "token " << answered.token << " is answered twice";
       answers.emplace(answered.token, std::move(answered.result));

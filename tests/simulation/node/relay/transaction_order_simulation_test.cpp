@@ -1,5 +1,5 @@
 // Goal: with 20 ms between whole nodes, a consistent read of one item never misses a transaction that an earlier read has seen,
-// whatever its operation and its node. It waits at most a second for the transaction's home. Hot items keep committing.
+// whatever its operation and its node. It needs the transaction's home only while the item is locked. Hot items keep committing.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -64,37 +64,6 @@ class TransactionOrderRun final : public RelayRun {
     require(longest < kSecond + 10 * kZoneRoundTrip, "a get fails, or waits too long for the home");
   }
 
-  // A statement reads its keys one after the other, and each may wait for the home.
-  void select_without_the_home() {
-    cut_off_the_home();
-    std::string actions = add_to(0);
-    std::string keys;
-    for (char key = 'a'; key <= 'j'; ++key) {
-      keys.append(keys.empty() ? "'" : ",'").append(1, key).append("'");
-      for (size_t i = 1; i < kTables; ++i)
-        actions += R"(,{"Put":{"TableName":")" + table(i) + R"(","Item":{"k":{"S":")" + key + R"("}}}})";
-    }
-    bool running = true;
-    const std::jthread writer([&] {
-      while (running) coordinator_->ask(new_request("TransactWriteItems", R"({"TransactItems":[)" + actions + "]}"), 6 * kSecond);
-    });
-    size_t failed = 0;
-    size_t short_pages = 0;
-    for (size_t turn = 0; turn < 12; ++turn) {
-      const std::string select = "SELECT * FROM " + table(1 + turn % (kTables - 1)) + " WHERE k IN [" + keys + "]";
-      const Host::Attempt attempt = coordinator_->ask(
-          new_request("ExecuteStatement", R"({"ConsistentRead":true,"Statement":")" + select + "\"}"), 4 * kSecond);
-      if (!attempt.result || !attempt.result->ok()) {
-        ++failed;
-      } else if (!std::get<api::PageAnswer>(**attempt.result).next_token.empty()) {
-        ++short_pages;
-      }
-    }
-    running = false;
-    require(failed == 0, "a statement fails, or waits for the home once for each key");
-    require(short_pages != 0, "no statement has waited for the home three times");
-  }
-
   // The node dies when it has locked items. A single write waits for two seconds, so it outlasts those locks.
   void lose_the_coordinator() {
     Host& dying = host(placements_known_to(host(1)).back().leader % 3 + 1);
@@ -157,11 +126,11 @@ class TransactionOrderRun final : public RelayRun {
                        R"({"ConsistentRead":true,"Statement":"SELECT * FROM )" + table(i) + " WHERE k = 'a'" + filter + "\"}");
   }
 
-  // Returns nothing if the read has failed, or has taken so long that it may have done without the home.
+  // Returns nothing if the read has failed.
   std::optional<uint64_t> read_counter() {
     Host* entry = cluster_.any();
     const Request request = read_of_kind(draw(kKindsOfRead), draw(kTables));
-    const Host::Attempt attempt = entry->ask(request, kSecond);
+    const Host::Attempt attempt = entry->ask(request, 6 * kSecond);
     if (!attempt.result || !attempt.result->ok()) return std::nullopt;
     api::json::Parser parser;
     const api::Operation& operation = *operation_named(request.operation);
@@ -232,12 +201,8 @@ TEST(TransactionOrderSimulation, NoReadMissesWhatAnEarlierOneSaw) {
   run_transaction_order(&TransactionOrderRun::read_through_splits_and_kills);
 }
 
-TEST(TransactionOrderSimulation, AGetWaitsASecondForTheHome) {
+TEST(TransactionOrderSimulation, AGetNeedsNoHomeOnceItsLockHasEnded) {
   run_transaction_order(&TransactionOrderRun::read_without_the_home);
-}
-
-TEST(TransactionOrderSimulation, AStatementEndsItsPageBeforeItsWaitsAddUp) {
-  run_transaction_order(&TransactionOrderRun::select_without_the_home);
 }
 
 TEST(TransactionOrderSimulation, TheLocksOfADeadCoordinatorLastASecond) {

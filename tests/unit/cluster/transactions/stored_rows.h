@@ -12,20 +12,16 @@
 
 namespace stator::cluster {
 
-class StoredRows final : public api::ItemView {
+class StoredRows {
  public:
   // `rows` outlives this.
   explicit StoredRows(const Rows& rows) : rows_(rows) {}
 
-  api::Result<api::StoredItemPtr> get(std::string_view key) const override {
+  api::StoredItemPtr item(std::string_view key) const {
     const std::optional<std::string> value = row(model::RowKind::kItem, key);
-    if (!value) return api::StoredItemPtr();
+    if (!value) return nullptr;
     auto record = model::decode_item_record(key, *value);
     return std::make_shared<const api::StoredItem>(api::StoredItem{std::move(record->item), record->header.item_bytes});
-  }
-  api::Result<void> scan(const model::KeyRange&, bool, const Visitor&) const override { return api::internal_error("no get"); }
-  api::Result<void> scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const override {
-    return scan(range, forward, visit);
   }
 
   LockedRead::LockRows lock_rows() const {

@@ -141,6 +141,7 @@ std::vector<CodecSample> metadata_samples() {
                     {done}),
       parsed_sample("ChangeSpace", R"({"command":"limit","name":"Tab","limit_bytes":1,"before_micros":2,"deleted":true})",
                     {done}),
+      parsed_sample("CreateTokenTable", "{}", {done}),
       parsed_sample("PurgeDeleted", R"({"Table":"Tab"})", {done}),
       parsed_sample("ScaleCapacity", R"({"Target":"t","Units":1,"Cause":"c","Action":"a"})", {done}),
       parsed_sample("ChangeRegions", R"({"kind":2,"number":1,"name":"west","cluster_id":"c","addresses":["a","b"],"authority":"p",

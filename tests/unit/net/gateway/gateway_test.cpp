@@ -379,6 +379,9 @@ TEST_F(GatewayTest, RetriesOfACallHaveOneRequestId) {
   EXPECT_FALSE(other.repeated);
   const auto again = execute(php + "aws-sdk-retry: 2/100\r\n", R"({"Text":"a"})");
   EXPECT_TRUE(again.repeated);
+  EXPECT_EQ(again.attempt, 3);
+  EXPECT_EQ(execute(retry + "amz-sdk-request: attempt=10; max=11\r\n", R"({"Text":"a"})").attempt, 10);
+  EXPECT_EQ(execute(retry + "amz-sdk-request: attempt=257\r\n", R"({"Text":"a"})").attempt, 0);
   EXPECT_EQ(again.request_id, other.request_id);
 }
 

@@ -46,6 +46,17 @@ TEST(CommitterQueue, MergesAllThatWaits) {
   EXPECT_EQ(0U, queue.waiting_bytes());
 }
 
+TEST(CommitterQueue, AwaitsCompanyOnlyWhileEverySubmissionDoes) {
+  CommitterQueue queue;
+  Submission claim = submission(kA, 1, 100);
+  claim.awaits_company = true;
+  offer(queue, std::move(claim));
+  EXPECT_TRUE(queue.awaits_company());
+  offer(queue, submission(kB, 1, 100));
+  EXPECT_FALSE(queue.awaits_company());
+  EXPECT_EQ(kA, queue.take().updates.front().replica);
+}
+
 TEST(CommitterQueue, OneBatchAtATime) {
   CommitterQueue queue;
   offer(queue, submission(kA, 1, 100));
