@@ -24,7 +24,12 @@ from comparison.process import Failed, run_script, say
 from comparison.statistic import median_with_margin, middle
 
 # Reads come first, so that the faster build has no more items to read than the other.
-TITLES = {"get": "GetItem", "scan": f"Scan of {work.SCAN_PAGE} items", "put": "PutItem", "transact": "TransactWriteItems of 2 items"}
+TITLES = {
+    "get": "GetItem",
+    "scan": f"Scan of {work.SCAN_PAGE} items",
+    "put": "PutItem",
+    "transact-token": "TransactWriteItems of 2 items",  # with a token, as SDKs send it
+}
 COLD_ITEMS = 200_000
 COLD_READ_MICROS = 1000
 
@@ -66,10 +71,10 @@ class Setup:
 SETUPS = {
     "requests": [
         Setup("One process", functools.partial(one_process, cores=2)),
-        Setup("One process, --cores 8", functools.partial(one_process, cores=8), works=("get", "put")),
+        Setup("One process, --cores 8", functools.partial(one_process, cores=8), works=("get", "put", "transact-token")),
     ],
     "cluster": [
-        Setup("Three nodes, 1 partition", functools.partial(three_nodes, partitions=1), works=("put",)),
+        Setup("Three nodes, 1 partition", functools.partial(three_nodes, partitions=1), works=("put", "transact-token")),
         Setup(f"Three nodes, {cluster.MANY_PARTITIONS} partitions", functools.partial(three_nodes, partitions=cluster.MANY_PARTITIONS)),
     ],
     "cold": [Setup("One process, cold", cold_process, item_bytes=cold.ITEM_BYTES, read_keys=COLD_ITEMS, written_keys=COLD_ITEMS)],

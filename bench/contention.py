@@ -14,6 +14,7 @@ import pathlib
 import random
 import statistics
 import time
+import uuid
 from collections.abc import Sequence
 from typing import Any
 
@@ -46,12 +47,17 @@ def round_trips(calls: Sequence[open_loop.Call]) -> float:
     return statistics.median([call.ms for call in calls] or [0]) / ROUND_TRIP_MS
 
 
+def transaction(operation: str, actions: list[dict[str, Any]]) -> dict[str, Any]:
+    """SDKs give each write a token."""
+    return {"TransactItems": actions} | ({"ClientRequestToken": str(uuid.uuid4())} if operation == WRITE else {})
+
+
 def count_round_trips(binary: pathlib.Path) -> dict[str, float]:
     def client(operation: str, action: str, key_field: str) -> open_loop.Client:
         def one() -> dict[str, Any]:
             return {action: {"TableName": "items", key_field: {"pk": {"S": draw.randbytes(8).hex()}}}}
 
-        return open_loop.Client(operation, lambda: {"TransactItems": [one() for _ in range(3)]}, QUIET_RATE)
+        return open_loop.Client(operation, lambda: transaction(operation, [one() for _ in range(3)]), QUIET_RATE)
 
     with zones.cluster(binary, ROUND_TRIP_MS, 32, FLAGS) as nodes:
         tables.create(nodes.client(), name="items")
@@ -66,7 +72,7 @@ def add_one(table: str) -> dict[str, Any]:
 
 def contend(nodes: Any, rate: int) -> dict[str, float]:
     def transfer() -> dict[str, Any]:
-        return {"TransactItems": [{"Update": add_one(table)} for table in draw.sample(HOT_TABLES, 2)]}
+        return transaction(WRITE, [{"Update": add_one(table)} for table in draw.sample(HOT_TABLES, 2)])
 
     def read() -> dict[str, Any]:
         return {"TransactItems": [{"Get": {"TableName": table, "Key": HOT_KEY}} for table in draw.sample(HOT_TABLES, 2)]}

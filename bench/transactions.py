@@ -14,6 +14,7 @@ import contextlib
 import json
 import statistics
 import time
+import uuid
 from collections.abc import Callable
 from typing import Any
 
@@ -28,7 +29,7 @@ def put(table: str, number: int) -> Json:
 
 
 def transaction(*puts: Json) -> tuple[str, Json]:
-    return "TransactWriteItems", {"TransactItems": [{"Put": one} for one in puts]}
+    return "TransactWriteItems", {"TransactItems": [{"Put": one} for one in puts], "ClientRequestToken": str(uuid.uuid4())}
 
 
 PAUSE_S = 0.03

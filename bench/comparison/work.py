@@ -149,6 +149,7 @@ def dynamodb(work: str, size: int, of: str | None = None) -> list[Template]:
         "batch-write": [(1, "BatchWriteItem", {"RequestItems": {name: [{"PutRequest": {"Item": item(size)}}] * BATCH}})],
         "batch-get": [(1, "BatchGetItem", {"RequestItems": {name: {"Keys": [key] * BATCH, "ConsistentRead": True}}})],
         "transact": [(1, "TransactWriteItems", {"TransactItems": [{"Put": put}] * 2})],
+        "transact-token": [(1, "TransactWriteItems", {"TransactItems": [{"Put": put}] * 2, "ClientRequestToken": VALUE * 3})],
         "ycsb-a": [(50, "GetItem", get), (50, "UpdateItem", change)],
         "ycsb-b": [(95, "GetItem", get), (5, "UpdateItem", change)],
         "queue": [
