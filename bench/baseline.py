@@ -24,12 +24,7 @@ from comparison.process import Failed, run_script, say
 from comparison.statistic import median_with_margin, middle
 
 # Reads come first, so that the faster build has no more items to read than the other.
-TITLES = {
-    "get": "GetItem",
-    "scan": f"Scan of {work.SCAN_PAGE} items",
-    "put": "PutItem",
-    "transact-token": "TransactWriteItems of 2 items",  # with a token, as SDKs send it
-}
+TITLES = {"get": "GetItem", "scan": f"Scan of {work.SCAN_PAGE} items", "put": "PutItem", "transact": "TransactWriteItems of 2 items"}
 COLD_ITEMS = 200_000
 COLD_READ_MICROS = 1000
 
@@ -71,10 +66,10 @@ class Setup:
 SETUPS = {
     "requests": [
         Setup("One process", functools.partial(one_process, cores=2)),
-        Setup("One process, --cores 8", functools.partial(one_process, cores=8), works=("get", "put", "transact-token")),
+        Setup("One process, --cores 8", functools.partial(one_process, cores=8), works=("get", "put", "transact")),
     ],
     "cluster": [
-        Setup("Three nodes, 1 partition", functools.partial(three_nodes, partitions=1), works=("put", "transact-token")),
+        Setup("Three nodes, 1 partition", functools.partial(three_nodes, partitions=1), works=("put", "transact")),
         Setup(f"Three nodes, {cluster.MANY_PARTITIONS} partitions", functools.partial(three_nodes, partitions=cluster.MANY_PARTITIONS)),
     ],
     "cold": [Setup("One process, cold", cold_process, item_bytes=cold.ITEM_BYTES, read_keys=COLD_ITEMS, written_keys=COLD_ITEMS)],
@@ -98,7 +93,7 @@ def compare_requests(binaries: Binaries, setup: Setup, options: argparse.Namespa
             targets = {name: stack.enter_context(setup.start(binaries[name])) for name in order}
             for number, kind in enumerate(setup.works):
                 say(f"{setup.title}: {TITLES[kind]}")
-                templates = work.dynamodb(kind, setup.item_bytes)
+                templates = work.dynamodb(kind, setup.item_bytes, tokens=True)
                 # Keys are taken in turn, so that transactions do not conflict and no cold item is read twice in a round.
                 runners = {name: in_turns.runner(target, templates, "in-turn") for name, target in targets.items()}
                 keys = setup.read_keys if kind in ("get", "scan") else setup.written_keys

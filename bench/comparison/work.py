@@ -122,8 +122,8 @@ def filled_in(text: str, key: int, digits: int) -> str:
     return text.replace(KEY, f"{key:08}").replace(VALUE, f"{digits:08}")
 
 
-def dynamodb(work: str, size: int, of: str | None = None) -> list[Template]:
-    """`of`: the table; without it, that of the work or of the size."""
+def dynamodb(work: str, size: int, of: str | None = None, tokens: bool = False) -> list[Template]:
+    """`of`: the table; without it, that of the work or of the size. `tokens`: each transaction has one, as SDKs send it."""
     name = of or WORKS[work].table or table(size)
     key = {"pk": {"S": KEY}}
     get = {"Key": key, "TableName": name, "ConsistentRead": True}
@@ -148,8 +148,7 @@ def dynamodb(work: str, size: int, of: str | None = None) -> list[Template]:
         })],
         "batch-write": [(1, "BatchWriteItem", {"RequestItems": {name: [{"PutRequest": {"Item": item(size)}}] * BATCH}})],
         "batch-get": [(1, "BatchGetItem", {"RequestItems": {name: {"Keys": [key] * BATCH, "ConsistentRead": True}}})],
-        "transact": [(1, "TransactWriteItems", {"TransactItems": [{"Put": put}] * 2})],
-        "transact-token": [(1, "TransactWriteItems", {"TransactItems": [{"Put": put}] * 2, "ClientRequestToken": VALUE * 3})],
+        "transact": [(1, "TransactWriteItems", {"TransactItems": [{"Put": put}] * 2} | ({"ClientRequestToken": VALUE * 3} if tokens else {}))],
         "ycsb-a": [(50, "GetItem", get), (50, "UpdateItem", change)],
         "ycsb-b": [(95, "GetItem", get), (5, "UpdateItem", change)],
         "queue": [
