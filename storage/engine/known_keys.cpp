@@ -19,13 +19,16 @@ constexpr std::chrono::milliseconds kKeyScanPause{200};
 // With more keys the filter would rule out too few to pay for reading the rest of a large stripe.
 constexpr size_t kKeysPerFilterByteMax = 2;
 
-bool is_key_of_item(std::string_view key) {
-  return key.size() > kRowKeyPrefix && model::is_item_or_tombstone(static_cast<RowKind>(key[kRowKeyPrefix - 1]));
+// Every new transaction looks in vain for its record, and for the claim on its token.
+bool is_filtered(std::string_view key) {
+  if (key.size() <= kRowKeyPrefix) return false;
+  const auto kind = static_cast<RowKind>(key[kRowKeyPrefix - 1]);
+  return model::is_item_or_tombstone(kind) || kind == RowKind::kTransaction;
 }
 
-struct ItemKeyHashes final : leveldb::WriteBatch::Handler {
+struct FilteredKeyHashes final : leveldb::WriteBatch::Handler {
   void Put(const leveldb::Slice& key, const leveldb::Slice& /*value*/) override {
-    if (is_key_of_item(view(key))) hashes.push_back(KeyFilter::hash_of(view(key)));
+    if (is_filtered(view(key))) hashes.push_back(KeyFilter::hash_of(view(key)));
   }
   void Delete(const leveldb::Slice& /*key*/) override {}
 
@@ -44,7 +47,7 @@ KnownKeys::~KnownKeys() {
 }
 
 bool KnownKeys::rules_out(std::string_view key) const {
-  if (state_ != State::kComplete || !is_key_of_item(key)) return false;
+  if (state_ != State::kComplete || !is_filtered(key)) return false;
   const uint64_t hash = KeyFilter::hash_of(key);
   {
     const os::MutexLock lock(mutex_);
@@ -54,7 +57,7 @@ bool KnownKeys::rules_out(std::string_view key) const {
 }
 
 void KnownKeys::count_miss(std::string_view key) {
-  if (is_key_of_item(key)) misses_.fetch_add(1, std::memory_order_relaxed);
+  if (is_filtered(key)) misses_.fetch_add(1, std::memory_order_relaxed);
 }
 
 bool KnownKeys::is_build_due() {
@@ -80,7 +83,7 @@ void KnownKeys::before_write(const leveldb::WriteBatch& batch) {
     builder_ = std::thread([this] { build(); });
   }
   if (state_ == State::kUnused || state_ == State::kFailed) return;
-  ItemKeyHashes written;
+  FilteredKeyHashes written;
   const leveldb::Status read = batch.Iterate(&written);
   STATOR_ASSERT(read.ok(), "a batch that was built in memory can be read");
   const os::MutexLock lock(mutex_);
@@ -101,7 +104,7 @@ void KnownKeys::build() {
 }
 
 KnownKeys::State KnownKeys::add_stored_keys(std::string& next) {
-  ItemKeyHashes stored;
+  FilteredKeyHashes stored;
   const auto rows = engine_.iterate(nullptr, /*fill_cache=*/false);
   rows->Seek(next);
   for (size_t bytes = 0; rows->Valid() && bytes < kKeyScanStepBytes; rows->Next()) {

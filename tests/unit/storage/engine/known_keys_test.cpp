@@ -76,6 +76,7 @@ TEST_F(KnownKeysTest, KnowsTheKeysFromBeforeDuringAndAfterItsBuild) {
   EXPECT_EQ(0, ruled_out(0, kStored) + ruled_out(10'000, 12'000));
   EXPECT_GT(ruled_out(-1000, 0), 980);
   EXPECT_FALSE(keys_->rules_out(row_key(SpaceId(1), RowKind::kDirty, "another kind")));
+  EXPECT_TRUE(keys_->rules_out(row_key(SpaceId(1), RowKind::kTransaction, "a new transaction")));
 }
 
 TEST_F(KnownKeysTest, IsBuiltAgainWhenItIsFullOfDeletedKeys) {
