@@ -79,15 +79,25 @@ TEST_F(DeletedHome, ItsDecisionsAreCommittedBeforeItIsDropped) {
   node_.reset();
   ASSERT_NO_FATAL_FAILURE(leave_half_a_transaction());
   ASSERT_NO_FATAL_FAILURE(start());
-  // A consistent get asks the home for its decision, whereas a default one shows what is stored.
+  // A consistent get would commit the lock, whereas a default one shows what is stored.
   const std::string get_stored = R"({"TableName":"rows","Key":{)" + key_json(1, 1) + "}}";
-  EXPECT_THAT(call(*node_, "GetItem", get_json(1, 1)).text, testing::HasSubstr("p1"));
   EXPECT_EQ(call(*node_, "GetItem", get_stored).text, "{}");
 
   ASSERT_TRUE(call(*node_, "DeleteTable", R"({"TableName":"home"})").ok);
   ASSERT_TRUE(create_home());
   ASSERT_TRUE(eventually([&] { return node_->status_json().find("home//") == std::string::npos; }));
   EXPECT_THAT(call(*node_, "GetItem", get_stored).text, testing::HasSubstr("p1"));
+}
+
+TEST_F(DeletedHome, AConsistentGetStoresWhatItReturns) {
+  ASSERT_NO_FATAL_FAILURE(start());
+  ASSERT_TRUE(call(*node_, "CreateTable", kCreateTable).ok);
+  ASSERT_TRUE(create_home());
+  node_.reset();
+  ASSERT_NO_FATAL_FAILURE(leave_half_a_transaction());
+  ASSERT_NO_FATAL_FAILURE(start());
+  EXPECT_THAT(call(*node_, "GetItem", get_json(1, 1)).text, testing::HasSubstr("p1"));
+  EXPECT_THAT(call(*node_, "Scan", R"({"TableName":"rows","ConsistentRead":true})").text, testing::HasSubstr("p1"));
 }
 
 // Partitions that answer as the test says.

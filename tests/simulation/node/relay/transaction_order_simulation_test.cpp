@@ -64,6 +64,30 @@ class TransactionOrderRun final : public RelayRun {
     require(longest < kSecond + 10 * kZoneRoundTrip, "a get fails, or waits too long for the home");
   }
 
+  // The coordinator restarts when it has locked items, and one leader of those cannot ask the home what has become of them.
+  void read_without_the_outcome() {
+    cut_off_the_home();
+    sleep(2 * kSecond);
+    {
+      const std::jthread writer([&] { coordinator_->ask(new_request("TransactWriteItems", for_all_tables(add_to)), kSecond); });
+      sleep(kZoneRoundTrip * 7 / 4);
+      coordinator_->kill(false);
+      cluster_.start(*coordinator_);
+    }
+    sleep(2 * kSecond);
+    size_t unavailable = 0;
+    for (size_t i = 1; i < kTables; ++i) {
+      const Host::Attempt get = coordinator_->ask(read_of_kind(0, i), 5 * kSecond);
+      require(get.result.has_value(), "a get takes longer than five seconds");
+      if (get.result->ok()) continue;
+      require(get.result->error().code == api::ErrorCode::kServiceUnavailable, "a get fails: " + get.result->error().message);
+      ++unavailable;
+      const Host::Attempt stale = coordinator_->ask(new_request("GetItem", "{" + keyed(i) + "}"), kSecond);
+      require(stale.result && stale.result->ok(), "a default read waits for the home");
+    }
+    require(unavailable != 0, "all gets have returned an item without knowing the outcome");
+  }
+
   // The node dies when it has locked items. A single write waits for two seconds, so it outlasts those locks.
   void lose_the_coordinator() {
     Host& dying = host(placements_known_to(host(1)).back().leader % 3 + 1);
@@ -203,6 +227,10 @@ TEST(TransactionOrderSimulation, NoReadMissesWhatAnEarlierOneSaw) {
 
 TEST(TransactionOrderSimulation, AGetNeedsNoHomeOnceItsLockHasEnded) {
   run_transaction_order(&TransactionOrderRun::read_without_the_home);
+}
+
+TEST(TransactionOrderSimulation, AGetFailsIfItCannotLearnTheOutcome) {
+  run_transaction_order(&TransactionOrderRun::read_without_the_outcome);
 }
 
 TEST(TransactionOrderSimulation, TheLocksOfADeadCoordinatorLastASecond) {

@@ -48,6 +48,9 @@ TEST(TransactionRows, ARecordIsTheBytesThatItWas) {
   EXPECT_EQ(read->locks, record.locks);
   EXPECT_TRUE(read->has_given_up(id_of(0x44)));
   EXPECT_FALSE(decode_transaction_record("home", bytes).has_value());
+  const auto older = decode_transaction_record(key, read_golden("transaction_record_before_claims"));
+  ASSERT_TRUE(older.has_value());
+  EXPECT_EQ(encode_transaction_record(key, *older), bytes);
 }
 
 TEST(TransactionRows, RowsWithoutTableIdsAreRead) {

@@ -176,6 +176,20 @@ TEST(ForwardedWrite, AStepCarriesAVoucherUnlessAnOlderNodeSentIt) {
   EXPECT_EQ(encode_forwarded_write(older->forward, *older->request), decision_to_send().encoded());
 }
 
+TEST(ForwardedWrite, CarriesTheAttemptAndTheClaimUnlessAnOlderNodeSentIt) {
+  WriteToSend sent = decision_to_send();
+  auto step = std::make_shared<api::TransactionStepRequest>(static_cast<const api::TransactionStepRequest&>(*sent.request));
+  step->claim = {5};
+  sent.request = step;
+  sent.forward.attempt = 3;
+  const auto received = decode_aligned_write(*sent.encoded());
+  EXPECT_EQ(received->forward.attempt, 3);
+  EXPECT_EQ(static_cast<const api::TransactionStepRequest&>(*received->request).claim, step->claim);
+  const auto older = decode_aligned_write(read_golden("forwarded_write_before_claims"));
+  ASSERT_TRUE(older.ok());
+  EXPECT_EQ(encode_forwarded_write(older->forward, *older->request), decision_to_send().encoded());
+}
+
 // A part's position is part of its request id.
 TEST(ForwardedWrite, ABatchCarriesOnlyItsPartitionsPartsAtTheirPositions) {
   const std::string bytes = *batch_to_send().encoded();
@@ -299,7 +313,7 @@ TEST(ForwardedWrite, ActionsThatNoClientCanSendAreRefused) {
   EXPECT_FALSE(is_accepted_after(batch_to_send(), [](Builder out) { out.getBatch()[0].setKind(WireWrite::Action::Kind::GET); }));
   EXPECT_FALSE(is_accepted_after(batch_to_send(), [](Builder out) { out.initBatch(0); }));
   EXPECT_FALSE(is_accepted_after(batch_to_send(), [](Builder out) { out.initRequestId(15); }));
-  for (const int phase : {0, 13, static_cast<int>(TransactionPhase::kLock)}) {
+  for (const int phase : {0, 14, static_cast<int>(TransactionPhase::kLock)}) {
     EXPECT_FALSE(
         is_accepted_after(read_step_to_send(), [&](Builder out) { out.getStep().setPhase(static_cast<uint8_t>(phase)); }));
   }

@@ -272,7 +272,7 @@ TEST(OperationCodecs, WhatAParserRefusedIsRefused) {
       {"LoadRows", "rows", 1},
       {"JournalCall", "kind", 8},
       {"JournalRow", "kind", 1},
-      {"TransactionStep", "phase", 13},
+      {"TransactionStep", "phase", 14},
       {"TransactionStep", "actions", 0},
       {"TransactionStep", "locks", 1},
       {"TransactionStep", "call", data_of("short")},
