@@ -12,6 +12,7 @@ import re
 import signal
 import subprocess
 import urllib.parse
+import uuid
 
 import pytest
 from harness import bank, tables
@@ -20,9 +21,12 @@ from harness.base_cluster import BaseCluster
 from harness.cluster import process_runs
 from harness.default_writer import DefaultWriter
 from harness.drill import Drill
+from harness.item_reads import item_in, reads_by_key
+from harness.item_writes import STATEMENTS
 from harness.ledger import Load
 from harness.numbered_changes import NumberedWriters
-from harness.service_proxy import ServiceProxy
+from harness.service_proxy import Refusal, ServiceProxy
+from harness.shared_items import SharedItems
 from harness.stream_reader import StreamReader, rebuilt
 from harness.stream_writers import (
     BOTH,
@@ -78,6 +82,7 @@ class Stream(Writers):
 WORKLOADS = {
     "stream": lambda node, _: Stream(node),
     "bank": lambda node, _: bank.Bank(node, node.client(), lambda _: node.client(), print, clients=1, accounts=6),
+    "shared": lambda node, checker: SharedItems(node, checker, "checkers-shared", print, clients=1, timeout_s=DEADLINE_S),
     "in-order": lambda node, _: WritersInOrder(node, tables.create(node.client()), seed=1),
     "numbered": lambda node, _: NumberedWriters(node, tables.create(node.client()), items=20, rate=1000, seed=1, clients=1),
     "ledger": lambda node, _: Load(node, print, writers=1),
@@ -117,7 +122,7 @@ def put(client, table, item):
 
 
 def falsifying(operation, respond):
-    """respond(request, forward, client) returns a false response, or None to wait for another call. The workload then stops."""
+    """respond(request, forward, client) returns a false response or Refusal, or None to wait for another call. The workload then stops."""
 
     def damage(workload, proxy, client):
         def handle(request, forward):
@@ -125,6 +130,8 @@ def falsifying(operation, respond):
             if response is None:
                 return forward(request)
             workload.stopping.set()
+            if isinstance(response, Refusal):
+                raise response
             return response
 
         proxy.handlers[operation] = handle
@@ -149,7 +156,64 @@ def add_too_much(request, forward, _client):
     return forward(request)
 
 
+def going_back(operation, of_index=False):
+    """A read returns a value that an earlier one has returned, and that has been overwritten since."""
+
+    def damage(workload, proxy, client):
+        def respond(request, forward, _client):
+            if "SELECT" not in str(request) and operation in STATEMENTS or of_index != ("by-tag" in str(request)):
+                return None
+            response = forward(request)
+            for record in workload.reads.records:
+                earlier, item = record["output"]["item"], item_in(response, record["key"])
+                if earlier and item and f"'{record['key']}'" in str(request) and item["v"]["S"] != earlier["value"]:
+                    item["v"]["S"] = earlier["value"]
+                    return response
+            return None
+
+        falsifying(operation, respond)(workload, proxy, client)
+
+    return damage
+
+
+def denying(operation, denial):
+    """The write is made, and denial(request) is the response."""
+
+    def respond(request, forward, _client):
+        if "SELECT" in str(request) or "filler" in str(request):
+            return None
+        response = forward(request)
+        return None if response.get("UnprocessedItems") or "Error" in str(response) else denial(request)
+
+    return falsifying(operation, respond)
+
+
+def forget_token(request, forward, _client):
+    try:
+        forward(request)
+    except Refusal as refusal:
+        if "IdempotentParameterMismatch" in str(refusal):
+            return forward(request | {"ClientRequestToken": str(uuid.uuid4())})
+        raise
+    return None
+
+
+READS = [operation for operation, _ in reads_by_key("table", "key")] + ["Query", "Scan"]
+STALE_READS = {f"stale {operation}": going_back(operation) for operation in READS}
+STALE_READS |= {f"stale {operation} of an index": going_back(operation, of_index=True) for operation in ("Query", "Scan")}
+DENIALS = {
+    "throttled put": denying("PutItem", lambda _: Refusal("ThrottlingException")),
+    "unavailable update": denying("UpdateItem", lambda _: Refusal("ServiceUnavailable", 503)),
+    "cancelled transaction": denying("TransactWriteItems", lambda _: Refusal("TransactionCanceledException")),
+    "unprocessed items": denying("BatchWriteItem", lambda request: {"UnprocessedItems": request["RequestItems"]}),
+    "refused statements": denying(
+        "BatchExecuteStatement", lambda request: {"Responses": [{"Error": {"Code": "ThrottlingError"}} for _ in request["Statements"]]}
+    ),
+}
 DAMAGES = {
+    **STALE_READS,
+    **DENIALS,
+    "forgotten token": falsifying("TransactWriteItems", forget_token),
     "extra item": changing("pk"),
     "extra sort key": changing("sk"),
     "extra attribute": afterwards(lambda client, table, item: put(client, table, item | {"extra": {"S": "extra"}})),
@@ -184,6 +248,14 @@ FINDINGS = {
         "changed balance": "money was lost or made",
         "lost transfer": "was acknowledged, and is lost",
         "wrong transfer": "money was lost or made",
+    },
+    "shared": {
+        "extra item": "nobody wrote",
+        "lost item": "not linearizable",
+        "lost transfer": "not linearizable",
+        "forgotten token": "was applied for 2 requests",
+        **dict.fromkeys(STALE_READS, "not linearizable"),
+        **dict.fromkeys(DENIALS, "a refused write took effect"),
     },
     "in-order": {
         "extra item": "nobody wrote",

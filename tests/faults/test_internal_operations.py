@@ -200,6 +200,7 @@ def test_an_upgrade_with_a_rollback_loses_nothing(site, progress, earlier):
     progress(f"the upgrade starts from build {first['nodes'][0].get('build')}, which writes log format {first['active_version']}")
     bank = Bank(site.nodes, site.clients[0], lambda n: site.nodes.client(n + 1, attempts=1), progress, clients=3, accounts=12)
     bank.orders_gets = earlier != "previous-release"
+    bank.trusts_cancellations = False
     bank.start()
 
     def under_load(change):
@@ -230,6 +231,7 @@ def test_an_upgrade_with_a_rollback_loses_nothing(site, progress, earlier):
         assert scans_in_json() == {began_in_json}
         assert site.nodes.says(1)["active_version"] == first["active_version"]
         under_load(finalize)
+        bank.trusts_cancellations = True
         assert scans_in_json() == {began_in_json, False}
         status = site.nodes.says(1)
         assert {node["formats_max"] for node in status["nodes"]} == {status["active_version"]}

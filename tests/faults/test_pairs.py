@@ -23,6 +23,7 @@ from harness.drill import Drill
 from harness.ledger import Load
 from harness.partial_faults import SICK_DISKS, SICK_LINKS, findings
 from harness.request_timeout import short_request_timeout  # noqa: F401
+from harness.shared_items import SharedItems
 from harness.sick_disk import CALLS
 from harness.stream_reader import StreamReader
 from harness.stream_writers import BOTH, Writers, contradiction
@@ -37,6 +38,10 @@ COLD_SAMPLES = 3
 
 def registers(run):
     return Drill(run.cluster, run.request.getfixturevalue("checker"), run.request.node.name, run.say, seed=run.seed)
+
+
+def shared(run):
+    return SharedItems(run.cluster, run.request.getfixturevalue("checker"), run.request.node.name, run.say, seed=run.seed)
 
 
 def ledger(run):
@@ -243,7 +248,9 @@ def sicken(partial):
 
 PARTIAL = {name: sicken(partial) for name, partial in (SICK_LINKS | SICK_DISKS).items()}
 FAULTS = {fault.__name__: fault for fault in (kill, pause, wipe, split, join, fill_disk)} | CUTS | PARTIAL
-WORKLOADS = {"registers": registers, "ledger": ledger, "bank": bank, "stream": Stream, "trigger": Trigger, "kinesis": Destination}
+WORKLOADS = {
+    "registers": registers, "shared": shared, "ledger": ledger, "bank": bank, "stream": Stream, "trigger": Trigger, "kinesis": Destination,
+}
 
 
 class Run:
@@ -321,6 +328,9 @@ DRILLS = [
     # Many entries and rounds of confirmation are in flight when the leader stops, and followers vouch for their reads.
     case("registers-distance", ["pause", "kill"], 20, round_trip_ms=20),
     case("registers-links", list(SICK_LINKS), 5),
+    # One table is throttled throughout. Each leader is the home of some transactions, and holds locks of others.
+    case("shared-distance", ["pause", "split", "kill", "split", "pause"], 10, round_trip_ms=20),
+    case("shared-links", ["split", "late_links", "mute", "cut_one"], 10, partition_count=2),
     # Only a cold store keeps reading and writing its files.
     *(case(f"registers-{calls}", [name for name in SICK_DISKS if name.endswith(calls)], 3, cold_store=True) for calls in CALLS),
 ]

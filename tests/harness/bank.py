@@ -10,6 +10,7 @@ import uuid
 import botocore.exceptions
 
 from harness import tables
+from harness.item_reads import is_complete, item_in, reads_by_key
 from harness.serializability import CANCELED, DONE, Seen, anomaly
 from harness.waiting import during, wait_until
 from harness.workload import Workload
@@ -19,7 +20,6 @@ AMOUNT_MAX = 300
 TABLES = 3
 ATTRIBUTES = {"pk", "balance", "l", "checked"}
 READ_ALL, READ_SOME, GET_SOME = 0.1, 0.15, 0.2  # of what clients do; the rest are transfers
-INQUIRY_S = 1  # a get that takes this long may have done without the home of a transaction, and is not ordered with it
 IN_FLIGHT_S = 5  # the request timeout: a call that a client gave up on may go on for so long
 # By then a request whose outcome was unknown has ended, one way or the other.
 TIMEOUT_S = 60
@@ -30,6 +30,7 @@ class Bank(Workload):
 
     pause_s = 0
     orders_gets = True  # False while a node runs a release whose gets ignore locks
+    trusts_cancellations = True  # False while a node may cancel the retry of a transaction that can still commit
 
     def __init__(self, cluster, client, client_of, say, *, clients, accounts, seed=0):
         names = [tables.create(client, prefix="bank") for _ in range(TABLES)]
@@ -104,7 +105,7 @@ class _Client:
         amounts = self.bank.amounts[one.number] = {payer: -amount * len(others)} | dict.fromkeys(others, amount)
         actions = [change(account, one.number, added) for account, added in amounts.items()]
         token = str(uuid.uuid4())
-        doubtful = False  # a call before may still be done, whatever this one is answered
+        is_trusted, doubtful = self.bank.trusts_cancellations, False
         for _ in during(TIMEOUT_S, 0.05):
             try:
                 self.client.transact_write_items(TransactItems=actions, ClientRequestToken=token)
@@ -112,7 +113,7 @@ class _Client:
                 return
             except botocore.exceptions.ClientError as error:
                 if error.response["Error"]["Code"] == "TransactionCanceledException":
-                    if not doubtful:
+                    if is_trusted or not doubtful:
                         one.ended, one.outcome = time.monotonic(), CANCELED
                     return
                 doubtful |= error.response["ResponseMetadata"]["HTTPStatusCode"] >= 500
@@ -121,13 +122,15 @@ class _Client:
 
     def get(self, account):
         table, name = account
+        operation, request = self.draw.choice(reads_by_key(table, name))
         is_ordered, begun = self.bank.orders_gets, time.monotonic()
         try:
-            found = self.client.get_item(TableName=table, Key={"pk": {"S": name}}, ConsistentRead=True)
+            response = getattr(self.client, botocore.xform_name(operation))(**request)
         except (botocore.exceptions.ClientError, botocore.exceptions.BotoCoreError):
             return
         ended = time.monotonic()
-        if is_ordered and ended < begun + INQUIRY_S:
+        if is_ordered and is_complete(response):
+            found = {"Item": item_in(response, name) or {}}
             self.gets.append(Seen(next(self.bank.numbers), begun, ended, DONE, reads={account: numbers_of(found)}))
 
     def read(self, one, accounts):

@@ -25,6 +25,10 @@ class History:
         output = {"applied": applied, "item": item}
         self._add(client, op, key, given, call, answered, "ok", output)
 
+    def made(self, client, op, key, given, call, returned):
+        """A write whose response shows nothing of the item."""
+        self._add(client, op, key, given, call, returned, "ok", {"applied": True, "item": None, "blind": True})
+
     def fail(self, client, op, key, given, call):
         self._add(client, op, key, given, call, None, "fail", None)
 

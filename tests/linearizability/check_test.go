@@ -53,6 +53,11 @@ func (s step) refusedBy(on *condition, shown *item) step {
 	return s
 }
 
+func (s step) blind() step {
+	s.out = &output{Applied: true, Blind: true}
+	return s
+}
+
 func (s step) unanswered() step {
 	s.out, s.outcome = nil, outcomeMaybe
 	return s
@@ -90,6 +95,7 @@ func TestHistoriesThatAnOrderExplains(t *testing.T) {
 		"an unknown write that happened":        {put(0, 1, "a", nil), put(2, 3, "b", nil).unanswered(), get(4, 5, holds("b"))},
 		"an unknown write that did not":         {put(0, 1, "a", nil), put(2, 3, "b", nil).unanswered(), get(4, 5, holds("a"))},
 		"an unknown write that happened late":   {put(0, 1, "a", nil), put(2, 3, "b", nil).unanswered(), get(4, 5, holds("a")), get(6, 7, holds("b"))},
+		"a blind write shows nothing":           {put(0, 1, "a", nil), put(2, 3, "b", nil).blind(), get(4, 5, holds("b"))},
 		"a failed write never happened":         {put(0, 1, "a", nil), put(2, 3, "b", nil).failed(), get(4, 5, holds("a"))},
 		"adds in the order of their answers":    {add(0, 9, 5, counts(5)), add(0, 9, 7, counts(12)), get(10, 11, counts(12))},
 		"an unknown add that happened once":     {add(0, 1, 5, counts(5)), add(2, 3, 7, nil).unanswered(), get(4, 5, counts(12))},
@@ -110,6 +116,7 @@ func TestHistoriesThatNoOrderExplains(t *testing.T) {
 		"a read that goes back":               {put(0, 1, "a", nil), put(2, 9, "b", holds("a")), get(3, 4, holds("b")), get(5, 6, holds("a"))},
 		"lost write":                          {put(0, 1, "a", nil), get(2, 3, nil)},
 		"lost write, shown by the next write": {put(0, 1, "a", nil), put(2, 3, "b", nil)},
+		"lost blind write":                    {put(0, 1, "a", nil), put(2, 3, "b", nil).blind(), get(4, 5, holds("a"))},
 		"a failed write that happened":        {put(0, 1, "a", nil), put(2, 3, "b", nil).failed(), get(4, 5, holds("b"))},
 		"a value that nobody wrote":           {put(0, 1, "a", nil), get(2, 3, holds("z"))},
 		"a deleted item that comes back":      {put(0, 1, "a", nil), remove(2, 3, holds("a")), get(4, 5, holds("a"))},

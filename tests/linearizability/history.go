@@ -27,11 +27,13 @@ type input struct {
 	Value     string     `json:"value,omitempty"`     // put, update
 	Delta     int64      `json:"delta,omitempty"`     // add
 	Condition *condition `json:"condition,omitempty"` // all but get
+	Via       string     `json:"via,omitempty"`       // the kind of request, for reports
 }
 
 type output struct {
 	Applied bool  `json:"applied"` // false: the condition failed (a get is always applied)
 	Item    *item `json:"item"`    // what the operation shows: see operations
+	Blind   bool  `json:"blind"`   // it shows nothing, as a write in a batch or a transaction does
 }
 
 // record is one line.

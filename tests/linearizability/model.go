@@ -107,7 +107,7 @@ var itemModel = porcupine.Model{
 		if applies {
 			shown = op.shows(s, next)
 		}
-		return out.Applied == applies && stateOf(out.Item) == shown, next
+		return out.Applied == applies && (out.Blind || stateOf(out.Item) == shown), next
 	},
 	DescribeOperation: func(called, answered interface{}) string {
 		return describe(called.(call), answered.(*output))
@@ -128,9 +128,14 @@ func describe(c call, out *output) string {
 	} else if on != nil {
 		text += " if it is " + *on.Value
 	}
+	if c.in.Via != "" {
+		text += " by " + c.in.Via
+	}
 	switch {
 	case out == nil:
 		return text + " -> ?"
+	case out.Blind:
+		return text
 	case !out.Applied:
 		return text + " -> refused, " + stateOf(out.Item).String()
 	}
