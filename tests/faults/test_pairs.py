@@ -329,8 +329,8 @@ DRILLS = [
     case("registers-distance", ["pause", "kill"], 20, round_trip_ms=20),
     case("registers-links", list(SICK_LINKS), 5),
     # One table is throttled throughout. Each leader is the home of some transactions, and holds locks of others.
-    case("shared-distance", ["pause", "split", "kill", "split", "pause"], 10, round_trip_ms=20),
-    case("shared-links", ["split", "late_links", "mute", "cut_one"], 10, partition_count=2),
+    case("shared-distance", ["split", "pause", "kill"], 15, round_trip_ms=20),
+    case("shared-links", ["split", "late_links", "mute"], 10, partition_count=2),
     # Only a cold store keeps reading and writing its files.
     *(case(f"registers-{calls}", [name for name in SICK_DISKS if name.endswith(calls)], 3, cold_store=True) for calls in CALLS),
 ]

@@ -238,7 +238,8 @@ void Run::exchange_two_nodes() {
 
 // Partitions are never merged: more of them would only make a run slower.
 void Run::split_a_table() {
-  constexpr const char* kTables[] = {"Tab", "Bank", "People", "People/groups", "Passing", "Idle", "Batches", "OwnWrites"};
+  constexpr const char* kTables[] = {"Tab",  "Bank",    "People",    "People/groups", "Passing",
+                                     "Idle", "Batches", "OwnWrites", "Shared0",       "Shared2"};
   const auto partitions = static_cast<uint32_t>(2 + draw(3));
   cluster_.split(kTables[draw(std::size(kTables))], partitions, draw_between(kSecond, 40 * kSecond));
 }

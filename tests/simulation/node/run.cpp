@@ -168,6 +168,7 @@ Report Run::run(Nanos busy, uint64_t calm) {
   workloads.push_back(batches());
   workloads.push_back(followed());
   workloads.push_back(own_writes(cluster_));
+  workloads.push_back(shared_items(cluster_, report_.probes, 8 * kSecond));
   if (chance(250)) workloads.push_back(bulk());
   Client preparing(cluster_, report_.clients, 1);
   for (const auto& workload : workloads) workload->prepare(preparing);

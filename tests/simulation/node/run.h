@@ -17,9 +17,6 @@
 
 namespace stator::simulated {
 
-// How often something happened: faults by their name, and rare paths by what the nodes log of them.
-using Probes = std::map<std::string, uint64_t>;
-
 // The names of the rare paths, those that a few runs go through and those that take many.
 std::vector<std::string> rare_paths(bool many_runs);
 

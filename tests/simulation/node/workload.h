@@ -11,6 +11,9 @@
 
 namespace stator::simulated {
 
+// How often something happened: faults by their name, and rare paths by what the nodes log of them.
+using Probes = std::map<std::string, uint64_t>;
+
 class Workload {
  public:
   virtual ~Workload() = default;
@@ -41,6 +44,9 @@ std::unique_ptr<Workload> indexed();
 std::unique_ptr<Workload> followed();
 // Puts, batches and transactions, and default reads of all kinds: a node's reads see the writes that it has acknowledged.
 std::unique_ptr<Workload> own_writes(Cluster& cluster);
+// All kinds of writes and strong reads on the same items, with throttling and reused tokens: each item's history is linearizable,
+// and no response misstates what was written. `pause`: see Workload::pause.
+std::unique_ptr<Workload> shared_items(Cluster& cluster, Probes& probes, Nanos pause);
 
 // Large items, for what only happens with them: logs that are cut, and snapshots.
 std::unique_ptr<Workload> bulk();
