@@ -52,7 +52,7 @@ class WriteCall:
     kind: str
     writes: list
     token: str | None
-    called: int = 0
+    called: int = 0  # when the first attempt after the last refusal began
     returned: int = 0
     claims: list = dataclasses.field(default_factory=list)  # one for each write
     response: str = ""
@@ -67,7 +67,7 @@ def create_table(client, **options):
 class SharedItems(Workload):
     """Every second client gives up an attempt early, so that its retry meets that attempt."""
 
-    pause_s = 0.01
+    pause_s, enough = 0.01, 25
 
     def __init__(self, cluster, checker, name, say, *, clients=8, timeout_s=PATIENT_S, seed=1):
         client = cluster.client()
@@ -135,28 +135,26 @@ class SharedItems(Workload):
         return status, json.loads(body)
 
     def _write(self, call, draw, timeout_s):
-        """Retries as an SDK does. A final response speaks for all attempts, but one that invites a retry only for its own."""
+        """Retries as an SDK does. A refusal also speaks for the earlier attempts, so the write cannot have taken effect before it."""
         operation, request = write_request(call.kind, call.writes, call.token)
         self._last_written = call.writes[-1].table, call.writes[-1].key
-        invocation, is_in_doubt, call.called = str(uuid.uuid4()), False, History.now()
+        invocation, call.claims, call.response = str(uuid.uuid4()), [REFUSED] * len(call.writes), "no connection"
         for attempt in range(1, ATTEMPTS + 1):
             headers = {"amz_sdk_invocation_id": invocation, "amz_sdk_request": f"attempt={attempt}; max={ATTEMPTS}"}
+            is_final, was_in_doubt = False, UNKNOWN in call.claims
+            call.called = call.called if was_in_doubt else History.now()
             try:
                 status, response = self._send(draw, operation, request, timeout_s, **headers)
                 call.claims, is_final = claims_of(call.kind, call.writes, status, response)
-                call.response = error_name(response) or str(status)
+                call.response = (error_name(response) or str(status)) + (" after an attempt of unknown outcome" if was_in_doubt else "")
             except NotSent:
-                call.claims, is_final, call.response = [REFUSED] * len(call.writes), False, "no connection"
+                pass
             except Unanswered:
-                call.claims, is_final, call.response = [UNKNOWN] * len(call.writes), False, "no response"
-            call.response += " after an attempt of unknown outcome" if is_in_doubt else ""
-            is_in_doubt |= UNKNOWN in call.claims
+                call.claims, call.response = [UNKNOWN] * len(call.writes), "no response"
+            self._had_doubt |= UNKNOWN in call.claims
             if is_final or self.stopping.wait(draw.random() * BACKOFF_S * 2**attempt):
                 break
-        if is_in_doubt and not is_final:
-            call.claims = [UNKNOWN] * len(call.writes)
         call.returned = History.now()
-        self._had_doubt |= is_in_doubt
         self.calls.append(call)
         self.counts["a batch refused in part" if {MADE, REFUSED} <= {*call.claims} else call.response] += 1
         self.responses += MADE in call.claims

@@ -73,7 +73,7 @@ class ClaimRun final : public Run {
 };
 
 TEST(ClaimSimulation, ReadsNeverGoBackAndResponsesAreTrue) {
-  constexpr uint64_t kRuns = 6;
+  constexpr uint64_t kRuns = 12;
   const simulation::Seeds seeds = simulation::Seeds::of_environment(kRuns);
   Probes probes = run_seeds<ClaimRun>(seeds);
   if (HasFailure() || seeds.count < kRuns) return;
@@ -119,6 +119,14 @@ TEST_F(ItemHistoriesTest, ARefusedPutMayNotAppear) {
   EXPECT_EQ(histories_.violations(), "");
   read(1);
   expect_violation("a refused write took effect");
+}
+
+TEST_F(ItemHistoriesTest, AWriteThatSucceedsAtARetryMayNotAppearBeforeItsRefusal) {
+  const uint64_t called = histories_.moment();
+  read(1);
+  const auto refused_at = static_cast<Nanos>(histories_.moment());
+  histories_.add_write({WriteKind::kSingle, {{item_, Verb::kPut, 1}}}, {{Claim::kMade}, true, "200", refused_at}, called);
+  expect_violation("not linearizable");
 }
 
 TEST_F(ItemHistoriesTest, ARefusedDeletionMayNotRemoveTheItem) {

@@ -209,8 +209,9 @@ Request request_for(const WriteCall& call) {
   return with_new_id(operation, std::move(body));
 }
 
-WriteResponse attempt_write(Host& host, const WriteCall& call, const Request& request, Nanos timeout) {
+WriteResponse attempt_write(Host& host, const WriteCall& call, Request& request, Nanos timeout) {
   const auto all = [&call](Claim claim) { return std::vector<Claim>(call.writes.size(), claim); };
+  request.repeated = ++request.attempt > 1;
   const Host::Attempt attempt = host.ask(request, timeout);
   if (!attempt.sent) return {all(Claim::kRefused), false, "no connection"};
   if (!attempt.result) return {all(Claim::kUnknown), false, "no response"};
@@ -229,17 +230,17 @@ WriteResponse attempt_write(Host& host, const WriteCall& call, const Request& re
 WriteResponse write_with_retries(const std::function<Host*()>& next_host, const WriteCall& call, Nanos timeout, size_t attempts) {
   Request request = request_for(call);
   WriteResponse response{std::vector<Claim>(call.writes.size(), Claim::kRefused), false, "no connection"};
-  bool is_in_doubt = false;
+  Nanos refused_at = 0;
   for (size_t attempt = 0; attempt < attempts && !response.is_final; ++attempt) {
     if (attempt != 0) sleep(draw_between(0, 100 * kMillisecond));
     Host* host = next_host();
-    if (host == nullptr) continue;
+    if (host == nullptr || !host->runs()) continue;
+    const bool was_in_doubt = response.claims.front() == Claim::kUnknown;
     response = attempt_write(*host, call, request, timeout);
-    request.repeated = true;
-    if (is_in_doubt) response.text += " after an attempt of unknown outcome";
-    is_in_doubt = is_in_doubt || response.claims.front() == Claim::kUnknown;
+    response.refused_at = refused_at;
+    if (was_in_doubt) response.text += " after an attempt of unknown outcome";
+    if (response.claims.front() == Claim::kRefused) refused_at = now();
   }
-  if (is_in_doubt && !response.is_final) std::ranges::fill(response.claims, Claim::kUnknown);
   return response;
 }
 

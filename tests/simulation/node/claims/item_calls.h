@@ -47,6 +47,7 @@ struct WriteResponse {
   std::vector<Claim> claims;  // one for each write
   bool is_final = false;      // else an SDK retries
   std::string text;           // the name of the error, or "200"
+  Nanos refused_at = 0;       // when an earlier attempt was last refused: the write cannot have taken effect before
 };
 
 // With `write_units`, the table is throttled.
@@ -54,10 +55,9 @@ void create_table(Client& client, const std::string& table, uint32_t write_units
 
 // Has a new request id.
 Request request_for(const WriteCall& call);
-// What one attempt claims about itself.
-WriteResponse attempt_write(Host& host, const WriteCall& call, const Request& request, Nanos timeout);
-// Retries under one request id, as an SDK does. A final response speaks for all attempts. A refusal that invites a retry speaks
-// only for its own, so the outcome stays unknown if an earlier one's was. `next_host` may return null.
+// Makes the next attempt of the request. A refusal also speaks for the earlier ones, unless nobody listens.
+WriteResponse attempt_write(Host& host, const WriteCall& call, Request& request, Nanos timeout);
+// Retries under one request id, as an SDK does. `next_host` may return null.
 WriteResponse write_with_retries(const std::function<Host*()>& next_host, const WriteCall& call, Nanos timeout, size_t attempts);
 
 // Kind 0 is GetItem.

@@ -20,7 +20,7 @@ void ItemHistories::add_write(const WriteCall& call, const WriteResponse& respon
     event.text = kKindNames[static_cast<size_t>(call.kind)] + (" got " + response.text);
     event.operation.op.verb = call.writes[i].verb;
     event.operation.op.value = call.writes[i].number;
-    event.operation.called = called;
+    event.operation.called = std::max(called, static_cast<uint64_t>(response.refused_at));
     if (event.claim != Claim::kUnknown) event.operation.returned = returned;
     events_[call.writes[i].item].push_back(event);
   }

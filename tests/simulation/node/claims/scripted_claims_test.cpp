@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <thread>
+#include <utility>
 
 #include "tests/simulation/node/claims/item_histories.h"
 #include "tests/simulation/node/relay/relay_run.h"
@@ -33,7 +34,8 @@ class ScriptedClaims final : public RelayRun {
     leader_->machine.stands_until = now() + 8 * kSecond;
     const WriteResponse response = write(*entry_, call);
     check_claims();
-    require(response.is_final && response.claims.back() == Claim::kMade, "the write to the other table gets " + response.text);
+    require(std::ranges::count(response.claims, Claim::kUnknown) == 0,
+            "an outcome stays unknown, although there is a new leader");
   }
 
   // The first copy has used up the capacity, which must not count against the second.
@@ -49,28 +51,49 @@ class ScriptedClaims final : public RelayRun {
       const WriteResponse response = attempt_write(node, call, request, kTimeout);
       require(response.claims.front() == Claim::kMade,
               "a write that was made gets " + response.text + " at " + node.machine.name);
-      request.repeated = true;
     };
     require_success(*entry_);
     heal();
-    // The second leader may have had capacity of its own.
-    for (const auto& node : cluster_.hosts()) {
-      const auto is_throttled = [&] {
-        return write(*node, {WriteKind::kSingle, {put("Throttled", kLargeBytes)}}).claims.front() == Claim::kRefused;
-      };
-      require(eventually(is_throttled, kSecond), "the table is not throttled");
-      require_success(*node);
-    }
+    use_up_capacity(kLargeBytes);  // the second leader may have had capacity of its own
+    for (const auto& node : cluster_.hosts()) require_success(*node);
     check_claims();
   }
 
-  // The batch is made, but its node hears nothing until the partition has split, the items are deleted and the table is in debt.
+  // The connection is lost with the first copy, and the leader throttles the second.
+  void repeat_a_write_that_was_not_made(WriteKind kind) {
+    use_up_capacity(kLargeBytes);
+    hold_up_the_entry();
+    const std::jthread healer([] {
+      sleep(3 * kSecond);
+      Network::get().heal();
+    });
+    const WriteResponse response = write([this] { return entry_; }, {kind, {put("Throttled")}}, kTimeout, 1);
+    check_claims();
+    require(response.claims.front() == Claim::kRefused, "a throttled write gets " + response.text);
+  }
+
+  // The client gives up its first attempt, and its retry is throttled. The first one arrives when there is capacity again.
+  void let_a_retry_overtake(WriteKind kind) {
+    use_up_capacity(1'000);
+    hold_up_the_entry();
+    Host* next = entry_;
+    const WriteResponse response =
+        write([&] { return std::exchange(next, leader_); }, {kind, {put("Throttled")}}, 100 * kMillisecond, 2);
+    require(response.claims.front() != Claim::kMade, "the retry is not throttled");
+    sleep(3 * kSecond);
+    Network::get().heal();
+    check_claims();
+  }
+
+  // The batch is made, but its node receives nothing until the partition has split, the items are deleted and the table is in
+  // debt.
   void divide_a_batch_again(WriteKind kind) {
     WriteCall call{kind, {put("Free")}};
     for (int i = 0; i < 12; ++i) call.writes.push_back(put("Throttled"));
     Host& third = host(entry_->number % 3 + 1);
     cluster_.deafen(*entry_);
-    std::jthread sender([&] { write(*entry_, call); });
+    WriteResponse response;
+    std::jthread sender([&] { response = write(*entry_, call); });
     sleep(100 * kMillisecond);
     for (size_t i = 1; i < call.writes.size(); ++i)
       require(read(third, call.writes[i].item).there, "the first copy was not made");
@@ -84,6 +107,8 @@ class ScriptedClaims final : public RelayRun {
     Network::get().heal();
     sender.join();
     check_claims();
+    require(std::ranges::count(response.claims, Claim::kMade) == std::ssize(call.writes),
+            "a write that was made is not reported");
   }
 
   // The first item of each request is another one, and often in another table.
@@ -153,11 +178,28 @@ class ScriptedClaims final : public RelayRun {
     return {{table, "i" + std::to_string(number)}, Verb::kPut, number, padding_bytes};
   }
 
-  WriteResponse write(Host& entry, const WriteCall& call) {
+  WriteResponse write(const std::function<Host*()>& next_host, const WriteCall& call, Nanos timeout, size_t attempts) {
     const uint64_t called = histories_.moment();
-    WriteResponse response = write_with_retries([&entry] { return &entry; }, call, kTimeout, 10);
+    WriteResponse response = write_with_retries(next_host, call, timeout, attempts);
     histories_.add_write(call, response, called);
     return response;
+  }
+  WriteResponse write(Host& entry, const WriteCall& call) {
+    return write([&entry] { return &entry; }, call, kTimeout, 10);
+  }
+
+  // The debt that remains is at most one such item.
+  void use_up_capacity(size_t item_bytes) {
+    const auto is_made = [&] {
+      return write([this] { return leader_; }, {WriteKind::kSingle, {put("Throttled", item_bytes)}}, kTimeout, 1)
+                 .claims.front() == Claim::kMade;
+    };
+    for (int count = 0; is_made(); ++count) require(count < 1'000, "the table is not throttled");
+  }
+
+  void hold_up_the_entry() {
+    Network::get().forbid_tunnels();
+    Network::get().cut(entry_->machine, leader_->machine);
   }
 
   Attributes read(Host& entry, const ItemName& item) {
@@ -198,9 +240,21 @@ TEST(ScriptedClaimSimulation, RefusedStatementsOfABatchWereNotExecuted) {
   run_script(&ScriptedClaims::send_a_batch_to_a_paused_leader, {WriteKind::kStatementBatch});
 }
 
+constexpr std::initializer_list<WriteKind> kAllKinds = {WriteKind::kSingle,      WriteKind::kStatement,
+                                                        WriteKind::kBatch,       WriteKind::kStatementBatch,
+                                                        WriteKind::kTransaction, WriteKind::kStatementTransaction};
+
 TEST(ScriptedClaimSimulation, AWriteThatWasMadeIsNotThrottledWhenItIsSentAgain) {
-  run_script(&ScriptedClaims::repeat_a_write_that_was_made,
-             {WriteKind::kSingle, WriteKind::kStatement, WriteKind::kBatch, WriteKind::kStatementBatch, WriteKind::kTransaction});
+  run_script(&ScriptedClaims::repeat_a_write_that_was_made, kAllKinds);
+}
+
+TEST(ScriptedClaimSimulation, AWriteThatWasNotMadeIsThrottledWhenItIsSentAgain) {
+  run_script(&ScriptedClaims::repeat_a_write_that_was_not_made,
+             {WriteKind::kSingle, WriteKind::kBatch, WriteKind::kStatementBatch});
+}
+
+TEST(ScriptedClaimSimulation, AnAttemptThatArrivesAfterItsThrottledRetryChangesNothing) {
+  run_script(&ScriptedClaims::let_a_retry_overtake, kAllKinds);
 }
 
 TEST(ScriptedClaimSimulation, ABatchThatIsDividedAgainReportsWhatItsFirstCopyWrote) {
