@@ -79,7 +79,7 @@ class SharedItems(Workload):
         self._numbers = itertools.count(1)
         self._slots = [self._new_item(names[number]) for number in (0, 1, 2, 0, 1)]  # pairs of a table and a key
         self._operations = collections.Counter()  # by key
-        self._last_written = self._slots[0]
+        self._last_transaction = None
         self._token, self._token_expires = None, 0
         self._had_doubt = False
         for number in range(clients):
@@ -137,7 +137,8 @@ class SharedItems(Workload):
     def _write(self, call, draw, timeout_s):
         """Retries as an SDK does. A refusal also speaks for the earlier attempts, so the write cannot have taken effect before it."""
         operation, request = write_request(call.kind, call.writes, call.token)
-        self._last_written = call.writes[-1].table, call.writes[-1].key
+        if call.kind in TRANSACTIONS:
+            self._last_transaction = call
         invocation, call.claims, call.response = str(uuid.uuid4()), [REFUSED] * len(call.writes), "no connection"
         for attempt in range(1, ATTEMPTS + 1):
             headers = {"amz_sdk_invocation_id": invocation, "amz_sdk_request": f"attempt={attempt}; max={ATTEMPTS}"}
@@ -160,11 +161,16 @@ class SharedItems(Workload):
         self.responses += MADE in call.claims
 
     def _read(self, client, draw, timeout_s):
-        """Each read begins when the one before has returned. A GetItem is the first to see a transaction, so it often comes first."""
-        table, key = self._last_written if draw.random() < 0.5 else self._shared_item(draw.randrange(len(self._slots)))
+        """Each read begins when the one before has returned. Reads are most likely to disagree about an item that a transaction
+        has locked, and a GetItem is the first to see that transaction."""
+        transaction = self._last_transaction
+        if transaction and not transaction.returned:
+            table, key, turns = transaction.writes[-1].table, transaction.writes[-1].key, 8
+        else:
+            table, key, turns = *self._shared_item(draw.randrange(len(self._slots))), 3
         reads = consistent_reads(table, key, SORT_VALUE, INDEX)
-        for turn in range(4):
-            operation, request = reads[0] if turn % 2 == 0 and draw.random() < 0.5 else draw.choice(reads)
+        for turn in range(turns):
+            operation, request = reads[0] if turn % 2 == 0 and draw.random() < 0.7 else draw.choice(reads)
             called = History.now()
             try:
                 status, response = self._send(draw, operation, request, timeout_s)
