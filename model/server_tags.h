@@ -9,7 +9,7 @@
 
 namespace stator::model {
 
-// Marks a table that --init has not filled yet (server/init/initializer.h). Clients can remove it, but never set it.
+// Marks a table that --init has not filled yet (api/operations/shared/init_load.h). Nobody can add it to an existing table.
 inline constexpr std::string_view kLoadingTag = "stator:loading";
 // "off", "on" or "strict", whatever the server's setting is.
 inline constexpr std::string_view kThrottlingTag = "stator:throttling";

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/backup/backup_planner.h"
+#include "actors/backup/stalled_loads.h"
 #include "actors/runtime/scheduler.h"
 
 namespace stator::actors {
@@ -15,7 +16,12 @@ constexpr std::chrono::seconds kStartReserveInterval{2};
 
 class BackupState final : public JobOwner {
  public:
-  BackupState(Scheduler& scheduler, ArchiveServices services) : client_(std::move(services)), jobs_(scheduler, client_) {
+  BackupState(Scheduler& scheduler, NodeContext& context, ArchiveServices services)
+      : client_(std::move(services)), jobs_(scheduler, client_), stalled_loads_(context) {
+    scheduler.set({.kind = "stalled_loads",
+                   .scope = JobScope::kMetadataLeader,
+                   .interval = StalledLoads::kCheckInterval,
+                   .step = [this](const JobStep& step) { stalled_loads_.check(step); }});
     scheduler.set(
         {.kind = "backup_plan", .interval = kBackupPlanInterval, .step = [this](const JobStep& step) { planner_.plan(step); }});
     if (!client_.services().keep_start_reserve) return;
@@ -34,6 +40,7 @@ class BackupState final : public JobOwner {
  private:
   ArchiveClient client_;
   ArchiveJobs jobs_;
+  StalledLoads stalled_loads_;
   BackupPlanner planner_{client_, jobs_};
   BlockingPool reserve_pool_{"start-reserve", 1};
 };
@@ -42,8 +49,8 @@ class BackupState final : public JobOwner {
 
 void BackupActor::start(const JobRuntime& runtime, ArchiveServices services) {
   archive::clear_scratch(services.scratch);
-  const auto make = [services = std::move(services)](Scheduler& scheduler) {
-    return std::make_unique<BackupState>(scheduler, services);
+  const auto make = [&context = runtime.context, services = std::move(services)](Scheduler& scheduler) {
+    return std::make_unique<BackupState>(scheduler, context, services);
   };
   spawn(runtime, "backup", make, kBackupPlanInterval);
 }

@@ -1,6 +1,7 @@
 // Tables by name, and whether a request may use them.
 #include "actors/router/table_lookup.h"
 
+#include "api/operations/shared/init_load.h"
 #include "api/regions/replica_description.h"
 #include "api/registry/operation_properties.h"
 
@@ -48,6 +49,7 @@ api::Result<void> admit_to_table(const Routes& routes, const model::Table& table
   const auto lock = locked.find(table.name);
   const auto key = lock == locked.end() ? cluster::PartitionMap::KeyState::kEnabled : lock->second.state;
   auto usable = api::check_table_state(table, use, key, request.region);
+  if (usable && !api::passes_init_load(table, use, request)) usable = api::resource_not_found();
   return usable || is_exempt_from_state(*request.operation, table, key) ? api::Result<void>() : usable;
 }
 

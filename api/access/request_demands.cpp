@@ -14,6 +14,7 @@
 #include "api/operations/items/batch_operation.h"
 #include "api/operations/items/write_operation.h"
 #include "api/operations/shared/backup_record.h"
+#include "api/operations/shared/init_load.h"
 #include "api/operations/shared/record_request.h"
 #include "api/operations/shared/records.h"
 #include "api/operations/shared/resource_policy.h"
@@ -24,6 +25,7 @@
 #include "api/partiql/request.h"
 #include "api/regions/region_records.h"
 #include "api/regions/replica_scaling.h"
+#include "api/registry/operation_properties.h"
 #include "api/scaling/scaling_request.h"
 #include "model/server_tags.h"
 
@@ -410,7 +412,13 @@ api::Result<void> check_client_tags(const Request& request) {
   if (request.operation->kind() != api::OperationKind::kTables) return {};
   const api::TagChanges tags = request.tag_changes();
   if (tags.stored) return {};  // a stored definition may have the tag, and is loaded without it (recreated_table)
-  if (std::ranges::none_of(tags.added, [](const auto& tag) { return tag.first == model::kLoadingTag; })) return {};
+  // `stator init` marks a table that it creates, and renews that mark. A mark on any other table would get it deleted.
+  const bool creates = api::properties_of(*request.operation).status_role == api::StatusRole::kCreates;
+  const bool may_mark = creates || !api::init_load_of(request).empty();
+  const auto is_refused = [&](const auto& tag) {
+    return tag.first == model::kLoadingTag && (!may_mark || api::init_load_of_mark(tag.second).empty());
+  };
+  if (std::ranges::none_of(tags.added, is_refused)) return {};
   return api::validation_error("The tag " + std::string(model::kLoadingTag) + " is set only by the server");
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "api/operations/shared/bulk_record.h"
+#include "api/operations/shared/init_load.h"
 #include "api/operations/shared/table_description.h"
 #include "api/operations/tables/table_operations.h"
 #include "api/operations/tables/update_table.h"
@@ -49,7 +50,7 @@ bool StepEvaluation::must_yield() const {
 
 // The promise outlasts the deletion of a table that is not global yet, and a new one of that name may have another policy.
 Result<void> StepEvaluation::check_table() const {
-  if (table_ == nullptr || table_->restore) return table_not_found(step_.table);
+  if (table_ == nullptr || table_->restore || !init_mark_of(*table_).empty()) return table_not_found(step_.table);
   if (step_.authorized && step_.authorized != table_->id) return table_was_replaced();
   return {};
 }

@@ -1,4 +1,4 @@
-// The work is that of server/init/initializer.h, so an interrupted load continues when the command runs again.
+// The work is that of server/init/initializer.h, so an interrupted load is repeated when the command runs again.
 #include "cli/init/init_apply.h"
 
 #include <spdlog/spdlog.h>
@@ -19,8 +19,6 @@
 
 namespace stator::cli {
 namespace {
-
-constexpr char kCommandLoadingTag[] = "stator:init";
 
 class ProjectReport final : public InitObserver {
  public:
@@ -168,7 +166,6 @@ int apply_project(const InitCommand& command, const InitPlan& plan, const std::m
       .connect = [&](std::stop_token stop) { return std::make_unique<ServiceClient>(*server, Retries::kAll, std::move(stop)); },
       .observer = report,
       .node_name = "command",
-      .loading_tag = kCommandLoadingTag,
       .region = server->region,
       .index_timeout = std::chrono::hours(24),
       .warns_of_trigger_updates = false};

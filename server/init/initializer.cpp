@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <condition_variable>
 #include <functional>
 #include <thread>
 
@@ -12,17 +13,19 @@
 #include "api/internal/groups_table.h"
 #include "api/internal/purge_deleted.h"
 #include "api/json_fields.h"
+#include "api/operations/shared/init_load.h"
 #include "consumers/trigger_list.h"
 #include "model/limits.h"
 #include "model/server_tags.h"
 #include "monitoring/log.h"
+#include "os/mutex.h"
 #include "os/once_value.h"
+#include "os/random.h"
 #include "os/retry.h"
 #include "server/init/init_updates.h"
 #include "server/init/table_calls.h"
 #include "server/init/table_loader.h"
 #include "server/output/terminal.h"
-#include "storage/files/crc32c.h"
 
 namespace stator::server {
 namespace {
@@ -33,7 +36,7 @@ using InitResult = model::Result<void, std::string>;
 constexpr size_t kInitThreads = 10;
 constexpr std::chrono::milliseconds kInitPollFirst{1}, kInitPollMax{200};
 constexpr std::chrono::seconds kTableWaitMax{60};
-constexpr std::string_view kAbandonedMark = "abandoned";
+constexpr int kLoadAttemptsMax = 3;
 constexpr std::string_view kNoSuchTable = "ResourceNotFoundException";
 
 // Returns the first error; no table is begun after it.
@@ -78,18 +81,10 @@ model::Result<client::TableDescription, std::string> await_status(client::Cluste
   return std::move(*found);
 }
 
-// Whether a loader can have written it: "NODE CHECKSUM", or kAbandonedMark. Earlier releases let users set the tag too.
-bool is_loading_mark(std::string_view value) {
-  constexpr size_t kChecksumDigits = 8;
-  const size_t space = value.find(' ');
-  return value == kAbandonedMark || (space != std::string_view::npos && value.size() - space - 1 == kChecksumDigits &&
-                                     value.find_first_not_of("0123456789abcdef", space + 1) == std::string_view::npos);
-}
-
-// The value of the table's loading tag; empty if it is complete, nothing if it is gone.
-model::Result<std::optional<std::string>, std::string> loading_mark(client::ClusterApi& api, const std::string& arn,
+// The value of the table's loading tag; empty if it has none, nothing if the table is gone.
+model::Result<std::optional<std::string>, std::string> loading_mark(client::ClusterApi& api, const std::string& table,
                                                                     const InitTarget& target) {
-  const auto answer = api.call("ListTagsOfResource", object_with("ResourceArn", arn));
+  const auto answer = api.call("ListTagsOfResource", object_with("ResourceArn", api::table_arn(target.region, table)));
   if (!answer && answer.error().type == kNoSuchTable) return std::optional<std::string>();
   // Whatever else keeps the tags from being listed, such as a disabled key, was done to a complete table.
   if (!answer && (answer.error().type.empty() || answer.error().type == "InternalServerError" ||
@@ -99,10 +94,44 @@ model::Result<std::optional<std::string>, std::string> loading_mark(client::Clus
   const auto body = parser.parse(answer ? *answer : "{}");
   std::optional<std::string> mark = "";
   for (const api::json::Value& tag : body ? api::json::objects_field(*body, "Tags") : std::vector<api::json::Value>()) {
-    const std::string value = api::json::text_field(tag, "Value").value_or("");
-    if (api::json::text_field(tag, "Key") == target.loading_tag && is_loading_mark(value)) mark = value;
+    if (api::json::text_field(tag, "Key") == model::kLoadingTag) mark = api::json::text_field(tag, "Value").value_or("");
   }
   return mark;
+}
+
+// One attempt to load a table.
+struct InitLoad {
+  InitLoad(const std::string& table, const InitTarget& target)
+      : id(fmt::format("{}{:016x}", api::kInitLoadPrefix, os::random<uint64_t>())),
+        arn(api::init_load_arn(target.region, id, table)),
+        loader(target.node_name) {}
+
+  std::string mark(uint32_t heartbeat) const { return fmt::format("{}@{} {:08x}", id, loader, heartbeat); }
+
+  std::string id;
+  std::string arn;  // reaches the table only while it has this load's mark
+  std::string loader;
+};
+
+// REQUIRES: init_load_of_mark() accepts the mark.
+std::string_view loader_of_mark(std::string_view mark) {
+  mark.remove_prefix(mark.find('@') + 1);
+  return mark.substr(0, mark.find(' '));
+}
+
+// It has a thread of its own, because reading a large file can take long before the first write.
+std::jthread start_load_heartbeats(const InitLoad& load, const InitTarget& target) {
+  return std::jthread([&load, &target](const std::stop_token& ended) {
+    std::condition_variable_any timer;
+    os::Mutex mutex;  // orders nothing, but the timer needs one
+    for (uint32_t heartbeat = 1;; ++heartbeat) {
+      os::MutexLock lock(mutex);
+      if (timer.wait_for(lock, ended, api::kInitHeartbeatInterval, [&] { return ended.stop_requested(); })) return;
+      const std::string tag = object_with("Value", load.mark(heartbeat), fmt::format(R"("Key":"{}")", model::kLoadingTag));
+      // If the table is lost, the loader's own requests fail too.
+      (void)target.connect(target.stop)->call("TagResource", object_with("ResourceArn", load.arn, R"("Tags":[)" + tag + "]"));
+    }
+  });
 }
 
 // The definition's tags that the table has while it is loaded: those that leave room for the two of the loader.
@@ -115,9 +144,9 @@ TemplateNode tags_while_loading(const TableDefinition& table) {
 }
 
 // Throttling is off while the table is loaded: at 5 write units, 10,000 items would take half an hour.
-std::string tagged_create_request(const TableDefinition& table, const std::string& mark, const InitTarget& target) {
+std::string tagged_create_request(const TableDefinition& table, const std::string& mark) {
   TemplateNode tags = tags_while_loading(table), request = table.request;
-  for (const auto& [key, value] : {std::pair{target.loading_tag, mark}, {kThrottlingTag, "off"}}) {
+  for (const auto& [key, value] : {std::pair{model::kLoadingTag, mark}, {kThrottlingTag, "off"}}) {
     TemplateNode& tag = tags.elements.emplace_back();
     tag.set("Key", TemplateNode::of_text(std::string(key)));
     tag.set("Value", TemplateNode::of_text(value));
@@ -126,89 +155,82 @@ std::string tagged_create_request(const TableDefinition& table, const std::strin
   return request_json(request);
 }
 
-InitResult set_final_tags(client::ClusterApi& api, const TableDefinition& table, const std::string& arn,
-                          const InitTarget& target) {
-  const std::string keys = fmt::format(R"("TagKeys":["{}","{}"])", target.loading_tag, kThrottlingTag);
-  auto answer = api.call("UntagResource", object_with("ResourceArn", arn, keys));
-  const TemplateNode& tags = table.request["Tags"];
-  if (answer && tags_while_loading(table).elements.size() < tags.elements.size())
-    answer = api.call("TagResource", object_with("ResourceArn", arn, R"("Tags":)" + request_json(tags)));
-  if (!answer) return model::Failure(answer.error().message);
-  return {};
+// A table that is deleted with point-in-time recovery on leaves a backup, which nobody can delete for 35 days.
+model::Result<std::string, api::ServiceError> delete_without_backup(client::ClusterApi& api, const std::string& table) {
+  constexpr std::string_view kOff = R"("PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":false})";
+  auto ended = api.call("UpdateContinuousBackups", object_with("TableName", table, kOff));
+  if (!ended && ended.error().type == "ResourceInUseException") return ended;
+  return api.call("DeleteTable", object_with("TableName", table));
 }
 
-enum class InitClaim : uint8_t { kComplete, kCreated, kResumed, kAbandoned };
+enum class InitClaim : uint8_t { kComplete, kCreated, kAbandoned };
 
-model::Result<InitClaim, std::string> create_or_wait(client::ClusterApi& api, const TableDefinition& table,
-                                                     const std::string& arn, const InitTarget& target) {
-  const std::string own_mark = fmt::format("{} {:08x}", target.node_name, storage::crc32c(request_json(table.request)));
+// `is_first`: a mark with this loader's name is from before a restart, so there is no need to wait for its timeout.
+model::Result<InitClaim, std::string> create_or_wait(client::ClusterApi& api, const TableDefinition& table, const InitLoad& load,
+                                                     bool is_first, const InitTarget& target) {
   for (bool told = false; !target.stop.stop_requested(); std::this_thread::sleep_for(kInitPollMax / 4)) {
-    const auto created = api.call("CreateTable", tagged_create_request(table, own_mark, target));
+    const auto created = api.call("CreateTable", tagged_create_request(table, load.mark(0)));
     if (created) return InitClaim::kCreated;
     if (created.error().type != "ResourceInUseException") {
       // Without a response, the definition is not to blame.
       return model::Failure((created.error().type.empty() ? "" : table.origin + ": ") + created.error().message);
     }
-    const auto found = loading_mark(api, arn, target);
+    const auto found = loading_mark(api, table.name, target);
     if (!found) return model::Failure(found.error());
     if (!found->has_value()) continue;
     const std::string& mark = **found;
-    if (mark.empty()) return InitClaim::kComplete;
-    if (mark == kAbandonedMark) return InitClaim::kAbandoned;
-    if (mark == own_mark) return InitClaim::kResumed;
-    const std::string owner = mark.substr(0, mark.find(' '));
-    // Clients may have written to it since, so it is not ours to delete.
-    if (owner == target.node_name || !target.has_clients)
-      return model::Failure(table.origin + ": the table " + table.name + " was loaded halfway from another definition: " +
-                            "start without --init and delete the table, or remove its tag " + std::string(target.loading_tag) +
-                            " to keep it");
-    if (!std::exchange(told, true))
-      spdlog::info("init: waiting for the node that loads a table; if it is lost, delete the table table={} node={}", table.name,
-                   printable(owner));
+    const std::string_view other = api::init_load_of_mark(mark);
+    if (other.empty()) return mark.empty() ? InitClaim::kComplete : InitClaim::kAbandoned;
+    if (other == load.id) return InitClaim::kCreated;  // the response was lost
+    if (std::exchange(is_first, false) && loader_of_mark(mark) == load.loader) {
+      (void)delete_without_backup(api, api::init_load_arn(target.region, other, table.name));
+    } else if (!std::exchange(told, true)) {
+      spdlog::info("init: waiting for the node that loads a table table={} node={}", table.name, printable(loader_of_mark(mark)));
+    }
   }
   return model::Failure(std::string("the server is stopping"));
 }
 
-void warn_of_abandoned(const std::string& table, const InitTarget& target) {
-  target.observer.warn(table,
-                       "the load of a table was interrupted and cannot be continued, so it is left as it is; delete the "
-                       "table to load it again, or remove its tag " +
-                           std::string(target.loading_tag));
-}
-
-// The tag keeps telling that the table may be incomplete, but no node loads it or waits for it any more.
-InitResult abandon_table(client::ClusterApi& api, const std::string& table, const std::string& arn, const InitTarget& target) {
-  auto answer = api.call("UntagResource", object_with("ResourceArn", arn, fmt::format(R"("TagKeys":["{}"])", kThrottlingTag)));
-  const std::string tags = fmt::format(R"("Tags":[{{"Key":"{}","Value":"{}"}}])", target.loading_tag, kAbandonedMark);
-  if (answer) answer = api.call("TagResource", object_with("ResourceArn", arn, tags));
-  if (!answer) return model::Failure(answer.error().message);
-  warn_of_abandoned(table, target);
-  return {};
-}
-
-InitResult complete_table(client::ClusterApi& api, const InitTable& planned, const std::string& arn, InitClaim claim,
-                          const InitTarget& target) {
+// Returns the number of items.
+model::Result<uint64_t, std::string> fill_table(client::ClusterApi& api, const InitTable& planned, const InitLoad& load,
+                                                const InitTarget& target) {
+  const std::jthread heartbeats = start_load_heartbeats(load, target);
   const TableDefinition& table = planned.definition;
   const auto failed_here = [&](const std::string& why) { return model::Failure(table.origin + ": " + why); };
-  const auto description = await_status(api, table.name, target, [](const std::string& status) { return status != "CREATING"; });
+  const auto description = await_status(api, load.arn, target, [](const std::string& status) { return status != "CREATING"; });
   if (!description) return failed_here(description.error());
   if (description->keys.empty()) return failed_here("the table was deleted while it was loaded");
-  if (claim == InitClaim::kResumed) {
-    const auto untouched = holds_partial_load(api, planned, *description, target.stop);
-    if (!untouched) return model::Failure(untouched.error());
-    if (!*untouched) return abandon_table(api, table.name, arn, target);
-  }
-  const auto items =
-      load_data_files(api, planned, *description, target.stop, target.before_load ? target.before_load(planned) : nullptr);
-  if (!items) return model::Failure(items.error());
-  for (const auto& [operation, request] :
-       {std::pair{"UpdateTimeToLive", &table.time_to_live}, {"UpdateContinuousBackups", &table.recovery}}) {
-    if (request->is_null()) continue;
-    const auto updated = api.call(operation, request_json(*request));
+  auto items = load_data_files(api, planned, load.arn, *description, target.stop,
+                               target.before_load ? target.before_load(planned) : nullptr);
+  if (!items) return items;
+  for (auto [operation, request] :
+       {std::pair{"UpdateTimeToLive", table.time_to_live}, {"UpdateContinuousBackups", table.recovery}}) {
+    if (request.is_null()) continue;
+    request.set("TableName", TemplateNode::of_text(load.arn));
+    const auto updated = api.call(operation, request_json(request));
     if (!updated && updated.error().cause != api::ErrorCause::kTimeToLiveIsOn) return failed_here(updated.error().message);
   }
-  if (const auto tagged = set_final_tags(api, table, arn, target); !tagged) return failed_here(tagged.error());
-  target.observer.created(table.name, *items);
+  return items;
+}
+
+// Removing the mark opens the table to clients.
+model::Result<uint64_t, std::string> fill_and_open(client::ClusterApi& api, const InitTable& planned, const InitLoad& load,
+                                                   const InitTarget& target) {
+  auto items = fill_table(api, planned, load, target);
+  if (!items) return items;
+  const std::string keys = fmt::format(R"("TagKeys":["{}","{}"])", model::kLoadingTag, kThrottlingTag);
+  const auto opened = api.call("UntagResource", object_with("ResourceArn", load.arn, keys));
+  if (!opened) return model::Failure(planned.definition.origin + ": " + opened.error().message);
+  return items;
+}
+
+InitResult finish_loaded_table(client::ClusterApi& api, const TableDefinition& table, uint64_t items, const InitTarget& target) {
+  if (const TemplateNode& tags = table.request["Tags"]; tags_while_loading(table).elements.size() < tags.elements.size()) {
+    const std::string arn = api::table_arn(target.region, table.name);
+    const auto tagged = api.call("TagResource", object_with("ResourceArn", arn, R"("Tags":)" + request_json(tags)));
+    if (!tagged) return model::Failure(table.origin + ": " + tagged.error().message);
+  }
+  target.observer.created(table.name, items);
   if (!table.ignored.empty())
     spdlog::warn("init: ignored properties table={} properties={}", table.name, fmt::join(table.ignored, ","));
   return {};
@@ -250,14 +272,6 @@ InitResult dissolve_if_strong(client::ClusterApi& api, const std::string& table,
   }
 }
 
-// A table that is deleted with point-in-time recovery on leaves a backup, which nobody can delete for 35 days.
-model::Result<std::string, api::ServiceError> delete_without_backup(client::ClusterApi& api, const std::string& table) {
-  constexpr std::string_view kOff = R"("PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":false})";
-  auto ended = api.call("UpdateContinuousBackups", object_with("TableName", table, kOff));
-  if (!ended && ended.error().type == "ResourceInUseException") return ended;
-  return api.call("DeleteTable", object_with("TableName", table));
-}
-
 InitResult delete_one_table(client::ClusterApi& api, const std::string& table, const InitTarget& target) {
   auto deleted = delete_without_backup(api, table);
   if (!deleted && deleted.error().type != kNoSuchTable) {
@@ -283,21 +297,24 @@ InitResult delete_one_table(client::ClusterApi& api, const std::string& table, c
 
 InitResult initialize_table(client::ClusterApi& api, const InitTable& planned, const InitTarget& target) {
   const TableDefinition& table = planned.definition;
-  const std::string arn = api::table_arn(target.region, table.name);
-  const auto claim = create_or_wait(api, table, arn, target);
-  if (!claim) return model::Failure(claim.error());
-  if (*claim == InitClaim::kAbandoned) warn_of_abandoned(table.name, target);
-  if (*claim == InitClaim::kComplete) update_existing_table(api, table, target);
-  if (*claim == InitClaim::kComplete || *claim == InitClaim::kAbandoned) return {};
-  InitResult result = complete_table(api, planned, arn, *claim, target);
-  if (result || target.stop.stop_requested()) return result;
-  if (*claim == InitClaim::kCreated && !target.has_clients) {
-    // The user will correct the definition or the items, and nothing of the old ones should remain.
-    (void)delete_one_table(api, table.name, target);
-  } else if (target.serves_after_failure) {
-    (void)abandon_table(api, table.name, arn, target);  // or the other nodes would wait for it at their next start
+  for (int attempt = 1;; ++attempt) {
+    const InitLoad load(table.name, target);
+    const auto claim = create_or_wait(api, table, load, attempt == 1, target);
+    if (!claim) return model::Failure(claim.error());
+    // An earlier release has left it open to clients, so it is not ours to delete.
+    if (*claim == InitClaim::kAbandoned)
+      target.observer.warn(table.name, fmt::format("an earlier release has not finished loading the table, so it is left as it "
+                                                   "is; delete it to load it again, or remove its tags {} and {}",
+                                                   model::kLoadingTag, kThrottlingTag));
+    if (*claim == InitClaim::kComplete) update_existing_table(api, table, target);
+    if (*claim != InitClaim::kCreated) return {};
+    const auto items = fill_and_open(api, planned, load, target);
+    if (items) return finish_loaded_table(api, table, *items, target);
+    if (target.stop.stop_requested()) return model::Failure(items.error());
+    const auto deleted = delete_without_backup(api, load.arn);
+    // If the table is gone, this process may have been paused for so long that it counted as stopped.
+    if (deleted || deleted.error().type != kNoSuchTable || attempt == kLoadAttemptsMax) return model::Failure(items.error());
   }
-  return result;
 }
 
 }  // namespace

@@ -1,8 +1,8 @@
 // Carries out an InitPlan on a running node, and takes the node back to that state. The calls block.
 //
-// A table has the tag model::kLoadingTag from its creation until it has all its settings and items. The tag names the node that
-// created it, and has a checksum of the definition: that node continues after a crash, and the other nodes of a cluster wait for
-// it. It does not continue if clients have written to the table meanwhile.
+// A new table is closed to clients until it has all its settings and items (api/operations/shared/init_load.h). The other nodes
+// of a cluster wait for the one that has created it. A table whose load fails or is interrupted is deleted, and the next
+// attempt begins with an empty one.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,6 @@
 
 #include "client/cluster_api.h"
 #include "model/result.h"
-#include "model/server_tags.h"
 #include "server/init/init_plan.h"
 #include "server/init/table_loader.h"
 
@@ -36,9 +35,6 @@ struct InitTarget {
   InitObserver& observer;
   std::string node_name;  // the same after a restart
   std::stop_token stop = {};
-  bool has_clients = true;  // if not, a new table holds nothing but what was loaded
-  bool serves_after_failure = false;
-  std::string_view loading_tag = model::kLoadingTag;  // clients may not set this one
   std::string region = "us-east-1";
   std::chrono::seconds index_timeout{60};                            // how long the build of a new index is waited for
   bool warns_of_trigger_updates = true;                              // whoever restarts a node does not expect them

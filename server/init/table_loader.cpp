@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <numeric>
-#include <set>
 
 #include "api/imports/repeated_keys.h"
 #include "api/item_reader.h"
@@ -15,9 +14,7 @@
 #include "api/operations/tables/create_table.h"
 #include "archive/import_file.h"
 #include "client/batch_writer.h"
-#include "client/pager.h"
 #include "model/expiry.h"
-#include "model/key.h"
 #include "monitoring/log.h"
 #include "os/wall_clock.h"
 #include "server/init/import_files.h"
@@ -193,70 +190,6 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
   return count;
 }
 
-// Replays a load in memory, and looks for a moment at which it would have left the table as it is.
-class LoadReplay {
- public:
-  explicit LoadReplay(const std::vector<imports::KeyColumn>& keys) : keys_(keys) {}
-
-  void add_stored(model::Item item) {
-    const std::string key = key_of(item);
-    different_.insert(key);
-    stored_.emplace(key, std::move(item));
-  }
-
-  // The load may have ended with any part of a batch written.
-  void replay(std::span<const imports::Record> batch) {
-    const size_t before = different_.size();
-    std::set<std::string> explained;
-    for (const imports::Record& record : batch) {
-      if (const std::string key = key_of(record.item); different_.contains(key) && is_stored(key, record)) explained.insert(key);
-    }
-    found_ = found_ || explained.size() == before;
-    for (const imports::Record& record : batch) {
-      if (const std::string key = key_of(record.item); is_stored(key, record)) {
-        different_.erase(key);
-      } else {
-        different_.insert(key);
-      }
-    }
-  }
-
-  bool found() const { return found_ || different_.empty(); }
-
- private:
-  std::string key_of(const model::Item& item) const {
-    std::string key;
-    for (const imports::KeyColumn& column : keys_) {
-      const model::AttributeValue* value = item.find(column.name);
-      model::append_key_part(key, value != nullptr && value->type() == column.type ? model::key_attribute_bytes(*value) : "");
-    }
-    return key;
-  }
-
-  bool is_stored(const std::string& key, const imports::Record& record) const {
-    const auto stored = stored_.find(key);
-    return stored == stored_.end() ? record.deletes : !record.deletes && stored->second == record.item;
-  }
-
-  const std::vector<imports::KeyColumn>& keys_;
-  std::map<std::string, model::Item> stored_;
-  std::set<std::string> different_;  // keys at which the replayed table is not the stored one
-  bool found_ = false;
-};
-
-model::Result<void, std::string> scan_into(LoadReplay& replay, client::ClusterApi& api, const std::string& table) {
-  for (client::Pager pager(api, "Scan"); !pager.done();) {
-    const auto page = pager.next(client::consistent_read_of(table));
-    if (!page) return model::Failure(page.error().message);
-    for (const api::json::Value& value : api::json::objects_field(*page, "Items")) {
-      auto item = api::read_item(value);
-      if (!item) return model::Failure(item.error().message);
-      replay.add_stored(std::move(*item));
-    }
-  }
-  return {};
-}
-
 // `keys` are JSON.
 model::Result<std::vector<model::Item>, std::string> get_stored_items(client::ClusterApi& api, const std::string& table,
                                                                       const std::vector<std::string>& keys) {
@@ -285,25 +218,10 @@ model::Result<std::vector<model::Item>, std::string> get_stored_items(client::Cl
 
 }  // namespace
 
-model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, const InitTable& planned,
-                                                    const client::TableDescription& description, const std::stop_token& stop) {
-  const std::string& table = planned.definition.name;
-  LoadReplay replay(description.keys);
-  if (const auto scanned = scan_into(replay, api, table); !scanned)
-    return model::Failure("cannot read the table " + table + ": " + scanned.error());
-  if (replay.found()) return true;
-  const auto read = BatchReader(planned, description, stop).read([&](std::span<const imports::Record> batch) {
-    if (!replay.found()) replay.replay(batch);
-    return imports::Result<void>();
-  });
-  if (!read) return model::Failure(read.error());
-  return replay.found();
-}
-
-model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const InitTable& planned,
+model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const InitTable& planned, const std::string& arn,
                                                      const client::TableDescription& description, const std::stop_token& stop,
                                                      const SeedTaker& take) {
-  client::BatchWriter writer(planned.definition.name, description.keys);
+  client::BatchWriter writer(arn, description.keys);
   // `stator cluster start` prints the warnings that have this field.
   const auto note = [&](spdlog::level::level_enum level, const std::string& text) {
     log_load_note(level, level == spdlog::level::warn ? text + " table=" + planned.definition.name : text);

@@ -20,7 +20,8 @@ namespace stator::server {
 using SeedTaker = std::function<void(const client::BatchWriter::Entry& entry, std::optional<uint32_t> expiry)>;
 
 // Returns the number of items. Stops at the first one that cannot be read or written; the error names its file and line.
-model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const InitTable& planned,
+// The requests name the table by `arn`.
+model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const InitTable& planned, const std::string& arn,
                                                      const client::TableDescription& description, const std::stop_token& stop,
                                                      const SeedTaker& take = nullptr);
 
@@ -32,11 +33,6 @@ struct DataFileRemarks {
 // Fails where loading the table's files would, but writes nothing. Returns the number of items in each file.
 model::Result<std::vector<uint64_t>, std::string> check_data_files(const InitTable& planned, DataFileRemarks& remarks,
                                                                    const std::stop_token& stop = {});
-
-// Whether the table holds just what an interrupted load of its files leaves. If not, clients have written to it, or the files are
-// others. Keeps the table's items in memory.
-model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, const InitTable& planned,
-                                                    const client::TableDescription& description, const std::stop_token& stop);
 
 // Returns how many items of the data files are missing in the table, or differ there. Fails for more than 10,000 items.
 model::Result<uint64_t, std::string> count_unloaded_items(client::ClusterApi& api, const InitTable& planned);

@@ -360,7 +360,7 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
   net::Dispatcher* const node = node_;
   lock.unlock();
   InitLogger logger([&](const std::string& table) { note_loaded_stream(*node, table, stop); });
-  InitTarget target{connect_in_process(*node, region_), logger, node_name_, stop, in_cluster_, init_is_optional_};
+  InitTarget target{connect_in_process(*node, region_), logger, node_name_, stop};
   undo_changes({}, target);
   model::Result<void, std::string> result;
   // A cluster that has lost its majority meanwhile is no reason to exit.

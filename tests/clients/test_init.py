@@ -93,40 +93,8 @@ def test_a_cluster_stops_at_a_refused_item_and_goes_on_after_the_correction(own_
     assert "Sessions.json:1: " in cluster.launch(code=1).stderr
     data.write_text('{"pk": "a"}')
     (seed / "stack.yml").write_text(SESSIONS.replace("web", "shop"))
-    assert "from another definition" in cluster.launch(code=1).stderr
-    (seed / "stack.yml").write_text(SESSIONS)
     cluster.start()
     assert tables.scan_all(cluster.client(1), "Sessions", ConsistentRead=True) == [{"pk": {"S": "a"}}]
-
-
-@pytest.mark.parametrize("change", ["none", "put", "delete"])
-def test_an_interrupted_load_is_finished_only_if_nobody_has_written(own_cluster, seed, change):
-    data = seed / "Sessions.json"
-    lines = [json.dumps({"pk": str(number % 70), "tags": [number, 1.50]}) for number in range(90)]
-    data.write_text("\n".join([*lines[:60], '{"other": 1}']))
-    cluster = own_cluster(start=False)
-    assert "Sessions.json:61: " in cluster.launch("--init", seed, code=1).stderr
-    cluster.stop()
-    cluster.start("--reset", "init")
-    client = cluster.client(attempts=8)
-    if change == "put":
-        client.put_item(TableName="Sessions", Item={"pk": {"S": "7"}, "mine": {"BOOL": True}})
-    if change == "delete":
-        client.delete_item(TableName="Sessions", Key={"pk": {"S": "7"}})
-    before = tables.scan_all(client, "Sessions", ConsistentRead=True)
-    cluster.stop()
-
-    data.write_text("\n".join(lines))
-    cluster.start("--init", seed)
-    client = cluster.client(attempts=8)
-    after = tables.scan_all(client, "Sessions", ConsistentRead=True)
-    tags = client.list_tags_of_resource(ResourceArn=client.describe_table(TableName="Sessions")["Table"]["TableArn"])["Tags"]
-    tags = {tag["Key"]: tag["Value"] for tag in tags}
-    if change == "none":
-        assert (len(after), tags) == (70, {"team": "web"})
-    else:
-        assert (after, tags) == (before, {"team": "web", "stator:loading": "abandoned"})
-        assert all("left as it is" in cluster.log_path(number).read_text() for number in cluster.numbers)
 
 
 def test_loading_is_not_throttled_and_leaves_room_for_50_tags(own_server, seed, tmp_path):

@@ -67,8 +67,12 @@ class Nodes(BaseCluster):
         """Starts all, makes one cluster of them, and returns once it is whole."""
         for number in self.numbers:
             self.launch(number)
-        self._run("init", *self.init_args)
+        self.form()
         self.wait_until_whole()
+
+    def form(self):
+        """Makes one cluster of the launched nodes, without waiting until they are ready."""
+        self._run("init", *self.init_args)
 
     def _run(self, *words):
         peers = ",".join(place.link_address for place in self.places)

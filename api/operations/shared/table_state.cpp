@@ -2,6 +2,7 @@
 #include "api/operations/shared/table_state.h"
 
 #include "api/operations/shared/encryption_keys.h"
+#include "api/operations/shared/init_load.h"
 #include "api/operations/shared/stream_request.h"
 #include "api/regions/replica_damage.h"
 #include "api/regions/replica_description.h"
@@ -49,7 +50,7 @@ Result<void> check_table_state(const model::Table& table, TableUse use, access::
 
 Result<const model::Table*> find_usable_table(const TableView& tables, const Request& request, TableUse use, Failure absent) {
   const model::Table* table = tables.find(request.table_name);
-  if (table == nullptr) return absent;
+  if (table == nullptr || !passes_init_load(*table, use, request)) return absent;
   const auto key = locked_by(tables, *table).value_or(access::EncryptionKeyRecord{});
   auto usable = check_table_state(*table, use, key.state, request.region);
   if (usable) return table;

@@ -106,6 +106,7 @@ Result<void> read_resource(const json::Value& body, ResourceRequest& request) {
     return invalid_parameters("Invalid resource arn provided, only table or stream is accepted. Provided resource arn: " +
                               request.arn);
   request.table_name = *table;
+  request.table_given = request.arn;
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/operations/shared/backup_record.h"
+#include "api/operations/shared/init_load.h"
 #include "api/operations/shared/kinesis_destination.h"
 #include "api/operations/shared/resource_policy.h"
 #include "api/operations/shared/table_description.h"
@@ -32,7 +33,7 @@ Evaluation evaluate_delete_table(const TableView& tables, const Request& request
   if (is_being_backed_up(tables, *table))
     return resource_in_use("Attempt to change a resource which is still in use: Table is being backed up: " + table->name).error;
   if (table->deletion_protection && table->global()) return replica_is_protected(table->name, own_region_of(*table)).error;
-  if (table->deletion_protection)
+  if (table->deletion_protection && init_mark_of(*table).empty())  // an unfinished table has nothing to protect
     return validation_error(
                "Resource cannot be deleted as it is currently protected against deletion. Disable deletion "
                "protection first.")

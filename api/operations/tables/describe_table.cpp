@@ -6,6 +6,7 @@
 
 #include "api/operations/tables/index_updates.h"
 #include "api/operations/shared/archive_record.h"
+#include "api/operations/shared/init_load.h"
 #include "api/operations/shared/table_description.h"
 #include "api/operations/shared/throughput.h"
 #include "api/shapes/table_shapes.h"
@@ -29,6 +30,7 @@ Evaluation evaluate_describe_table(const TableView& tables, const Request& reque
     return error;
   }
   TableAnswer answer = describe(tables, *table);
+  if (!passes_init_load(*table, TableUse::kItems, request)) answer.table.status = model::TableStatus::kCreating;
   if (table->restore) answer.wait_reason = find_wait_reason(tables, "restore/" + table->uuid);
   if (answer.wait_reason.empty() && std::ranges::any_of(table->global_indexes, &model::GlobalIndex::backfilling))
     answer.wait_reason = find_wait_reason(tables, "index_build/" + table->uuid);
