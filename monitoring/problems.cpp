@@ -32,7 +32,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
     {ProblemKind::kStorageDamaged, "storage_damaged", "critical", "StatorStorageDamaged", true,
      "Check the disk. A node of a cluster is rebuilt from its peers; a single process needs `stator repair`."},
     {ProblemKind::kDiskFull, "disk_full", "critical", "StatorDiskFull", false,
-     "Enlarge the disk, delete data, or discard stream records with `stator space`, so that more than --disk-reserve is free. "
+     "Enlarge the disk or delete data, so that more than --disk-reserve is free. Stream records and unarchived changes stay "
+     "unless you accept their loss with `stator space discard`. "
      "In a cluster, you can also add a node in the same zone. Never delete files in a data folder."},
     {ProblemKind::kRegionReplicaDamaged, "region_replica_damaged", "critical", "StatorRegionReplicaDamaged", false,
      "Replace the replica. `stator region list` names the steps."},

@@ -18,6 +18,7 @@ constexpr uint64_t kLeaderClockMarginMicros = 3'000'000;
 storage::Result<void> adjust_start_reserve(const NodeStorage& node, uint64_t bytes_max) {
   constexpr uint64_t kNewLogBytes = uint64_t{8} << 20U;
   const std::string& path = node.store->folder().path();
+  if (auto kept = storage::keep_discard_reserve(path, node.disk->room_for_jobs()); !kept) return kept;
   const auto& engine = node.store->items().engine();
   const uint64_t spare = engine.spare_bytes(), free = node.files->free_bytes(path);
   if (spare == 0) return {};  // the estimate is unknown, and the reserve must not shrink now

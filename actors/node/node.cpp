@@ -34,10 +34,13 @@
 #include "actors/runtime/job_leases.h"
 #include "actors/runtime/ticker.h"
 #include "actors/streams/streams_actor.h"
+#include "api/internal/space_settings.h"
 #include "cluster/metadata/planner/vector_placement.h"
+#include "cluster/metadata/state_view.h"
 #include "net/gateway/access_guard.h"
 #include "os/mutex.h"
 #include "os/random.h"
+#include "storage/files/start_reserve.h"
 
 namespace stator::actors {
 namespace {
@@ -210,8 +213,12 @@ void Node::start_actors(const NodeOptions& options) {
 
   // Before triggers check their users' rights.
   if (options.cluster && options.triggers.guard != nullptr) options.triggers.guard->lease().attach(*this);
-  p.streams.start(runtime, {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros,
-                            p.ask_drained(), options.triggers, [&view = p.view] { return view.self().value; }, &p.idle_members});
+  const auto release_reserve = [on_disk = options.keeps_start_reserve, folder = p.storage.store->folder().path()] {
+    if (on_disk) storage::release_discard_reserve(folder);
+  };
+  p.streams.start(runtime,
+                  {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros, p.ask_drained(),
+                   options.triggers, [&view = p.view] { return view.self().value; }, &p.idle_members, release_reserve});
 
   ArchiveServices archive = archive_services(options, p.storage, p.context, p.metrics);
   archive.clock_runs = [&view = p.view] { return view.clock.runs(); };
@@ -337,6 +344,16 @@ net::ClusterDocument Node::status() const {
 }
 std::string Node::jobs_json() const { return job_status_json(parts_->view, *parts_->board); }
 std::string Node::space_json() const { return net::encode_space_document(measure_space(parts_->view, SpaceScope::kCluster)); }
+
+void Node::discard_locally(const api::Request& request) {
+  const ClusterView::StatePtr state = parts_->view.state();
+  if (!state || static_cast<const api::ChangeSpaceRequest&>(request).command != api::kDiscardCommand) return;
+  LocalDiscards& discards = parts_->streams.local_discards();
+  discards.release_reserve();  // even if group 0 has already forgotten the table
+  const auto evaluation = api::kChangeSpace.evaluate(cluster::StateView(*state), request, model::Stamp{wall_clock_micros()});
+  if (const auto* effects = std::get_if<api::Effects>(&evaluation)) discards.add(effects->documents);
+}
+
 const KeyInsights& Node::insights() const { return parts_->router->insights(); }
 
 }  // namespace stator::actors

@@ -66,6 +66,8 @@ class Node final : public net::Dispatcher {
   std::string status_json() const { return net::encode_cluster_document(status()); }
   std::string jobs_json() const;
   std::string space_json() const;
+  // Takes a request of api::kChangeSpace. If it is a discard, a full node acts on it without waiting for group 0.
+  void discard_locally(const api::Request& request);
   // About the requests that are served here.
   const KeyInsights& insights() const;
 

@@ -38,12 +38,21 @@ void add_about_node(ProblemKind kind, model::NodeId node, const std::string& pre
   problems.push_back(make_problem(kind, node_subject(node.value), node_subject(node.value) + predicate));
 }
 
+// Names the command for the table with the most changes, or returns an empty text if none has `bytes_min`.
+std::string discard_advice(const std::vector<net::TableSpace>& tables, uint64_t bytes_min) {
+  const auto change_bytes = [](const net::TableSpace& space) { return space.stream_bytes + space.unarchived_bytes; };
+  const auto largest = std::ranges::max_element(tables, {}, change_bytes);
+  if (largest == tables.end() || change_bytes(*largest) < bytes_min) return {};
+  return "; `stator space discard " + largest->table + (largest->deleted ? " --deleted" : "") +
+         " --before now` frees that table's changes, even those that consumers and the archive have not read";
+}
+
 void add_full_disk(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
   constexpr uint64_t kNamedBytesMin = uint64_t{1024} * 1024;
-  const std::string users =
-      net::largest_users_text(measure_space(view, SpaceScope::kNode).tables, kNamedBytesMin, raft_log_bytes(view, storage));
-  add_about_node(ProblemKind::kDiskFull, view.self(),
-                 " refuses writes: its disk is full" + (users.empty() ? "" : "; the largest users are " + users), problems);
+  const std::vector<net::TableSpace> tables = measure_space(view, SpaceScope::kNode).tables;
+  const std::string users = net::largest_users_text(tables, kNamedBytesMin, raft_log_bytes(view, storage));
+  const std::string details = (users.empty() ? "" : "; the largest users are " + users) + discard_advice(tables, kNamedBytesMin);
+  add_about_node(ProblemKind::kDiskFull, view.self(), " refuses writes: its disk is full" + details, problems);
 }
 
 void add_local_problems(const ClusterView& view, const NodeStorage& storage, Problems& problems) {

@@ -22,22 +22,13 @@ constexpr std::chrono::seconds kTrimIntervalMax{60};
 constexpr uint64_t kKeepArchivedMicros = 300'000'000;  // the archive's next reader may begin earlier than the last one ended
 constexpr uint64_t kHoldMarginMicros = 60'000'000;     // before a hold: the stamps of two logs differ
 constexpr uint64_t kStreamBytesPerDeletedTable = uint64_t{256} * 1024;
-constexpr uint64_t kSacrificedBytesMin = uint64_t{1024} * 1024;  // fewer records would be lost for no gain
 
-model::Stamp discarded_before(const cluster::ClusterState& state, model::TableId table) {
-  return model::Stamp{api::read_space_document(state.documents.find(api::discard_document(table))).value_or(0)};
-}
-
-// The deleted table that has the most records on this node. On a full disk, they make room for the tables that exist.
-model::TableId largest_deleted_stream(const cluster::ClusterState& state, const storage::ChangeLog& changes) {
-  std::pair<uint64_t, model::TableId> largest{kSacrificedBytesMin, {}};
-  for (const model::Table* table : state.tables.subset(api::TableSubset::kDeleted)) {
-    if (table->archived) continue;  // its last backup needs them
-    uint64_t bytes = 0;
-    for (const cluster::Partition* partition : state.partitions_of(table->id)) bytes += changes.bytes(partition->id);
-    largest = std::max(largest, {bytes, table->id});
-  }
-  return largest.second;
+model::Stamp discarded_before(const cluster::ClusterState& state, model::TableId table,
+                              const LocalDiscards::Documents& local = {}) {
+  const model::DocumentId id = api::discard_document(table);
+  const auto own = local.find(id.name);
+  return model::Stamp{std::max(api::read_space_document(state.documents.find(id)).value_or(0),
+                               api::read_space_document(own == local.end() ? nullptr : &own->second).value_or(0))};
 }
 
 // A bulk put needs the receipts of a deleted table to count its last lines. A partition that is lost for good never gives one.
@@ -79,8 +70,16 @@ void StreamRetention::state_changed() {
     if (name.starts_with(api::kSpaceDocumentPrefix)) documents.append(name).append(value);
     return true;
   });
-  if (documents != space_documents_) urgent_trims_ = kTrimsPerDiscard;
+  if (documents == space_documents_) return;
+  urgent_trims_ = kTrimsPerDiscard;
   space_documents_ = std::move(documents);
+  if (!context_.short_of_disk()) return;
+  local_discards_->release_reserve();
+  for (const model::Table* table : state->tables.subset(api::TableSubset::kDeleted)) {
+    const model::Stamp discarded = discarded_before(*state, table->id);
+    if (discarded <= table->deleted) continue;
+    for (const cluster::Partition* partition : state->partitions_of(table->id)) discarded_partitions_[partition->id] = discarded;
+  }
 }
 
 void StreamRetention::trim(const JobStep& step) {
@@ -88,30 +87,33 @@ void StreamRetention::trim(const JobStep& step) {
   const auto state = context_.state();
   if (!state) return;
   urgent_trims_ = std::max(urgent_trims_ - 1, 0);
-  const bool differs = context_.keeps_stream_records() && !context_.short_of_disk();  // reported as settings_differ
+  const bool differs = context_.keeps_stream_records();  // reported as settings_differ
   const bool skewed = !differs && !context_.trusts_clock();
   // What an operator has discarded goes even if nothing may go by its age.
   const uint64_t now = differs || skewed ? 0 : wall_clock_micros();
   const auto before = [&](uint64_t micros) { return model::Stamp{now - std::min(now, micros)}; };
   const model::Stamp horizon = before(retention_micros_);
   const model::Stamp old = before(retention_micros_ / kFilesPerRetention);
-  // Holds have no time limit. But the disk matters more: writes go on, and recovery gets a gap (recovery_archiver.cpp).
+  // A full disk deletes nothing by itself, since nobody knows all readers of a stream, and holds have no time limit. It only lets
+  // an operator's discard override the holds. Recovery then gets a gap (recovery_archiver.cpp).
   const bool full = context_.short_of_disk();
-  const model::TableId sacrificed = full ? largest_deleted_stream(*state, changes_) : model::TableId{};
+  const LocalDiscards::Documents local = local_discards_->current(full);
   const Holds holds = Holds::of(*state, OpenRecords::of(*state));
-  std::map<model::PartitionId, model::Stamp> held;
+  if (!full) discarded_partitions_.clear();
+  std::map<model::PartitionId, model::Stamp> held = discarded_partitions_;
   std::set<model::PartitionId> streamed;
   for (const auto& [name, table] : state->tables) {
     if (!table.streams.empty()) {
       for (const cluster::Partition* partition : state->partitions_of(table.id)) streamed.insert(partition->id);
     }
     const auto after = holds.changes_after(table.id);
-    const model::Stamp discarded = table.id == sacrificed ? model::Stamp{UINT64_MAX} : discarded_before(*state, table.id);
+    const model::Stamp discarded = discarded_before(*state, table.id, local);
     if (!after && discarded <= horizon) continue;
     // Streams and the lanes of a global table get the whole retention, and no more: a lane that is further behind resyncs.
     const bool archive_only = after && table.streams.empty() && !table.global();
     model::Stamp gone = std::max({horizon, discarded, archive_only ? before(kKeepArchivedMicros) : horizon});
-    if (after && !full) gone = std::min(gone, model::Stamp{after->micros - std::min(after->micros, kHoldMarginMicros)});
+    if (after) gone = std::min(gone, model::Stamp{after->micros - std::min(after->micros, kHoldMarginMicros)});
+    if (full) gone = std::max(gone, discarded);
     for (const cluster::Partition* partition : state->partitions_of(table.id)) held[partition->id] = gone;
   }
   auto horizon_of = [held = std::move(held), streamed = std::move(streamed), horizon, old](storage::ChangesId id) {

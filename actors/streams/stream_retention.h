@@ -2,12 +2,14 @@
 // streams. Part of the streams actor's state.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 
 #include "actors/router/table_drain.h"
 #include "actors/runtime/job.h"
 #include "actors/runtime/node_context.h"
+#include "actors/streams/local_discards.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/change_log.h"
 
@@ -19,12 +21,13 @@ class StreamRetention {
  public:
   // The references outlive it.
   StreamRetention(NodeContext& context, storage::ChangeLog& changes, storage::ReaderPool& readers, uint64_t retention_micros,
-                  TableDrain::Ask ask_drained)
+                  TableDrain::Ask ask_drained, std::shared_ptr<LocalDiscards> local_discards)
       : context_(context),
         changes_(changes),
         readers_(readers),
         retention_micros_(retention_micros),
-        drain_(std::make_shared<TableDrain>(std::move(ask_drained))) {}
+        drain_(std::make_shared<TableDrain>(std::move(ask_drained))),
+        local_discards_(std::move(local_discards)) {}
 
   JobDuration trim_interval() const;
   // On every node.
@@ -41,9 +44,12 @@ class StreamRetention {
   storage::ReaderPool& readers_;
   const uint64_t retention_micros_;
   const std::shared_ptr<TableDrain> drain_;
+  const std::shared_ptr<LocalDiscards> local_discards_;
   uint64_t next_check_micros_ = 0;  // no deleted table can go before this time
   std::string space_documents_;     // of the last state, joined
   int urgent_trims_ = 0;
+  // Of deleted tables, while the disk is full. Group 0 forgets such a table at once, but removing its replicas takes room.
+  std::map<model::PartitionId, model::Stamp> discarded_partitions_;
 };
 
 }  // namespace stator::actors

@@ -25,11 +25,11 @@ bool stream_has_settled(const api::Result<api::Answer>& described) {
 class StreamsState final : public JobOwner {
  public:
   StreamsState(Scheduler& scheduler, NodeContext& context, const StreamsActor::Parts& parts,
-               std::shared_ptr<TriggerSupervisor> triggers)
+               std::shared_ptr<TriggerSupervisor> triggers, std::shared_ptr<LocalDiscards> discards)
       : scheduler_(scheduler),
         context_(context),
         changes_(parts.changes),
-        retention_(context, parts.changes, parts.readers, parts.retention_micros, parts.ask_drained),
+        retention_(context, parts.changes, parts.readers, parts.retention_micros, parts.ask_drained, std::move(discards)),
         triggers_(std::move(triggers)) {
     add_jobs();
   }
@@ -98,13 +98,15 @@ class StreamsState final : public JobOwner {
 }  // namespace
 
 void StreamsActor::start(const JobRuntime& runtime, Parts parts) {
+  local_discards_ = std::make_shared<LocalDiscards>(parts.release_discard_reserve);
   triggers_ =
       std::make_shared<TriggerSupervisor>(runtime.context, parts.metrics, parts.triggers, parts.node_id, parts.idle_members);
-  auto behavior = [runtime, parts = std::move(parts), triggers = triggers_,
+  auto behavior = [runtime, parts = std::move(parts), triggers = triggers_, discards = local_discards_,
                    mailbox = mailbox_](StreamsProtocol::stateful_pointer<JobActorState> self) -> StreamsProtocol::behavior_type {
     self->state.loop = std::make_unique<JobLoop>(*self, runtime, "streams", mailbox);
     JobLoop* loop = self->state.loop.get();
-    StreamsState* state = &loop->own(std::make_unique<StreamsState>(loop->scheduler(), runtime.context, parts, triggers));
+    StreamsState* state =
+        &loop->own(std::make_unique<StreamsState>(loop->scheduler(), runtime.context, parts, triggers, discards));
     return {
         [loop](message::Tick tick) { loop->handle(tick); },
         [loop](message::StateChanged changed) { loop->handle(changed); },

@@ -10,6 +10,7 @@
 
 #include "actors/router/table_drain.h"
 #include "actors/runtime/job_actor.h"
+#include "actors/streams/local_discards.h"
 #include "consumers/idle_members.h"
 #include "consumers/trigger_options.h"
 #include "monitoring/problems.h"
@@ -39,6 +40,7 @@ class StreamsActor final : public JobActor {
     consumers::TriggerOptions triggers;
     std::function<uint64_t()> node_id;
     consumers::IdleMembers* idle_members = nullptr;
+    std::function<void()> release_discard_reserve = nullptr;
   };
   void start(const JobRuntime& runtime, Parts parts);
 
@@ -49,9 +51,12 @@ class StreamsActor final : public JobActor {
   void stop_triggers(std::chrono::milliseconds timeout);
   // Failing triggers and Kinesis destinations. Only the leader of group 0 knows them.
   monitoring::Problems problems() const;
+  // REQUIRES: start() has been called.
+  LocalDiscards& local_discards() { return *local_discards_; }
 
  private:
   std::shared_ptr<TriggerSupervisor> triggers_;  // shared with the actor, which must not block while they stop
+  std::shared_ptr<LocalDiscards> local_discards_;
 };
 
 }  // namespace stator::actors

@@ -53,7 +53,7 @@ SpaceChanges change_space_limit(const TableView& tables, const ChangeSpaceReques
 SpaceChanges discard_changes(const TableView& tables, const ChangeSpaceRequest& request, model::Stamp now) {
   std::vector<model::TableId> chosen;
   tables.list_subset(TableSubset::kDeleted, {}, [&](const model::Table& table) {
-    if (model::client_name(table) == request.name && !table.streams.empty()) chosen.push_back(table.id);
+    if (model::client_name(table) == request.name && (!table.streams.empty() || table.archived)) chosen.push_back(table.id);
     return true;
   });
   if (request.deleted && chosen.empty()) return validation_error("No deleted table named " + request.name + " has a stream");
@@ -61,7 +61,8 @@ SpaceChanges discard_changes(const TableView& tables, const ChangeSpaceRequest& 
     const model::Table* table = find_client_table(tables, request.name);
     const std::string hint = chosen.empty() ? "" : ". Add --deleted for the stream of the deleted table";
     if (table == nullptr) return validation_error("There is no table " + request.name + hint);
-    if (table->streams.empty() && !table->archived && !table->global())
+    // Any table may still have the changes that a finished backup has needed.
+    if (!hint.empty() && table->streams.empty() && !table->archived && !table->global())
       return validation_error("Table " + request.name + " has no stream" + hint);
     chosen = {table->id};
   }

@@ -1,7 +1,9 @@
-// Any node can respond for the cluster, so the first one that does is used.
+// Any node can respond for the cluster, so the first one that does is used. A discard goes to all known nodes, because one
+// without a free byte cannot learn of it from the others.
 #include "cli/admin/space_command.h"
 
 #include <cstdio>
+#include <optional>
 
 #include "cli/cluster/remote/admin_ports.h"
 #include "model/size_text.h"
@@ -40,14 +42,22 @@ int run_space(const SpaceCommand& command) {
   const auto admin = find_admin_ports(command.admin);
   if (!admin) return print_error("space: " + admin.error());
   const AdminRequest request{"/space", admin->token, command.body};
+  const bool discards = command.admin.deletes;
+  std::optional<int> exit_code;
   std::string error;
   for (const AdminPort& port : admin->ports) {
     const auto response = call_admin_port(port, request, kSpaceCallTimeout);
-    if (response && response->status == 200) return print_space_response(command, port, response->body);
+    if (response && response->status == 200) {
+      if (!exit_code) exit_code = print_space_response(command, port, response->body);
+      if (!discards) break;
+      continue;
+    }
     error = response ? admin_refusal(port, request, *response) : response.error();
-    if (response && response->status != 503) break;
+    const bool may_lack_room = discards && response && response->status >= 500;
+    if (may_lack_room) error += ". If the disks of several nodes have no free byte, run this command on each of those nodes";
+    if (response && response->status != 503 && !may_lack_room) break;
   }
-  return print_error("space: " + error);
+  return exit_code ? *exit_code : print_error("space: " + error);
 }
 
 }  // namespace stator::cli

@@ -15,8 +15,11 @@
 namespace stator::storage {
 namespace {
 
+constexpr uint64_t kDiscardReserveBytes = uint64_t{4} << 20U;
+
 // Earlier releases and the recovery commands ignore what is in scratch/.
 std::string start_reserve_path(const std::string& data_folder) { return data_folder + "/scratch/reserve"; }
+std::string discard_reserve_path(const std::string& data_folder) { return start_reserve_path(data_folder) + "-discard"; }
 
 uint64_t allocated_bytes_of(const std::string& path) {
   struct stat status{};
@@ -35,6 +38,28 @@ uint64_t write_ahead_log_bytes(const std::string& data_folder) {
   return bytes;
 }
 
+Result<void> keep_reserve_file(const std::string& path, uint64_t bytes, uint64_t growth_max) {
+  const uint64_t held = allocated_bytes_of(path);
+  const bool shrinks = held / 2 > bytes;
+  if (bytes > held) bytes = held + std::min(bytes - held, growth_max);
+  if (bytes <= held && !shrinks) return {};
+  ::mkdir(directory_of(path).c_str(), S_IRWXU);
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | (shrinks ? O_TRUNC : 0), S_IRUSR | S_IWUSR);
+  const bool kept = file >= 0 && (bytes == 0 || ::fallocate(file, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) == 0);
+  const int error = errno;
+  if (file >= 0) ::close(file);
+  if (kept || error == EOPNOTSUPP) return {};
+  return Failure(Error{ErrorCode::kIo, std::string("Cannot set space aside for the next start: ") + std::strerror(error), path});
+}
+
+bool empty_reserve_file(const std::string& path) {
+  const int file = ::open(path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC | O_NOFOLLOW);
+  if (file < 0) return false;
+  ::fsync(file);  // ext4 reuses freed blocks only after its journal has been committed
+  ::close(file);
+  return true;
+}
+
 }  // namespace
 
 uint64_t bytes_rewritten_at_start(const std::string& data_folder, uint64_t write_ahead_bytes) {
@@ -48,18 +73,15 @@ uint64_t bytes_rewritten_at_start(const std::string& data_folder, uint64_t write
 }
 
 Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, uint64_t growth_max) {
-  const std::string path = start_reserve_path(data_folder);
-  const uint64_t held = allocated_bytes_of(path);
-  const bool shrinks = held / 2 > bytes;
-  if (bytes > held) bytes = held + std::min(bytes - held, growth_max);
-  if (bytes <= held && !shrinks) return {};
-  ::mkdir(directory_of(path).c_str(), S_IRWXU);
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | (shrinks ? O_TRUNC : 0), S_IRUSR | S_IWUSR);
-  const bool kept = file >= 0 && (bytes == 0 || ::fallocate(file, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) == 0);
-  const int error = errno;
-  if (file >= 0) ::close(file);
-  if (kept || error == EOPNOTSUPP) return {};
-  return Failure(Error{ErrorCode::kIo, std::string("Cannot set space aside for the next start: ") + std::strerror(error), path});
+  return keep_reserve_file(start_reserve_path(data_folder), bytes, growth_max);
+}
+
+Result<void> keep_discard_reserve(const std::string& data_folder, uint64_t growth_max) {
+  return keep_reserve_file(discard_reserve_path(data_folder), kDiscardReserveBytes, growth_max);
+}
+
+void release_discard_reserve(const std::string& data_folder) {
+  if (disk_file_system()->free_bytes(data_folder) < kDiscardReserveBytes) empty_reserve_file(discard_reserve_path(data_folder));
 }
 
 bool lacks_start_reserve_support(const std::string& data_folder) {
@@ -81,11 +103,7 @@ uint64_t release_start_reserve(const std::string& data_folder) {
   // The reserve is smaller than what a start needs if the logs have just grown, or if the disk had no room for it.
   const uint64_t rewritten = bytes_rewritten_at_start(data_folder, write_ahead_log_bytes(data_folder));
   if (held + rewritten <= disk_file_system()->free_bytes(data_folder)) return 0;
-  const int file = ::open(path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC | O_NOFOLLOW);
-  if (file < 0) return 0;
-  ::fsync(file);  // ext4 reuses freed blocks only after its journal has been committed
-  ::close(file);
-  return held;
+  return empty_reserve_file(path) ? held : 0;
 }
 
 }  // namespace stator::storage

@@ -21,4 +21,10 @@ bool lacks_start_reserve_support(const std::string& data_folder);
 // Frees the reserve unless the disk has enough free space without it. Returns the bytes that it freed.
 uint64_t release_start_reserve(const std::string& data_folder);
 
+// A second, small reserve is freed only when an operator discards stream records. By then, another program may have taken the
+// first one, and a write that waits for room may be keeping the change logs locked.
+Result<void> keep_discard_reserve(const std::string& data_folder, uint64_t growth_max);
+// Does nothing if the disk has that much free space anyway.
+void release_discard_reserve(const std::string& data_folder);
+
 }  // namespace stator::storage

@@ -360,8 +360,8 @@ Result<std::vector<ChangeLog::Drop>> ChangeLog::find_old_files(const std::functi
   for (auto& [id, log] : writer_logs()) {
     const auto [horizon, old, end_of_records] = horizon_of(id);
     log.end_of_records = end_of_records;
-    // Where little is written, nobody else syncs it for a while.
-    if (!log.recent.empty() && log.recent.front().stamp < old) {
+    // Where little is written, nobody else syncs it for a while. Without room, that would wait for this trim to make some.
+    if (!log.recent.empty() && log.recent.front().stamp < old && files_.free_bytes(path_) >= 2 * kWriteBytes) {
       if (auto synced = sync(id, log); !synced) return Failure(std::move(synced.error()));
     }
     if (log.files.empty()) continue;

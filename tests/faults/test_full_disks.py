@@ -102,6 +102,11 @@ def discard(site):
     site.space("discard", "large", "--before", "now")
 
 
+def delete_table_and_discard(site):
+    delete_table(site)
+    site.space("discard", "large", "--deleted", "--before", "now")
+
+
 def lower_retention(site):
     for number, place in enumerate(site.nodes.places, 1):
         place.args = [*place.args, "--stream-retention", "2"]
@@ -114,7 +119,7 @@ REMEDIES = {
     "items": (delete_items, "indexes", 0),
     "index": (delete_index, "indexes", 1),
     "table": (delete_table, "items", 0),
-    "streamed-table": (delete_table, "stream", 0),
+    "streamed-table": (delete_table_and_discard, "stream", 0),
     "discard": (discard, "stream", 0),
     "retention": (lower_retention, "stream", 0),
 }
