@@ -179,8 +179,9 @@ def test_changes_are_kept_beyond_the_retention_until_they_are_archived(site):
 def test_the_seconds_before_a_gap_stay_restorable(site):
     second, away = stop_with_a_change_that_the_archive_lacks(site)
     kept, args = change_files(site), site.server.args
-    site.server.args = [*args, "--disk-reserve", "1000000"]  # a full disk overrides holds
+    site.server.args = [*args, "--disk-reserve", "1000000"]  # on a full disk, a discard overrides holds
     site.start()
+    stator("space", "discard", TABLE, "--before", "now", "--admin", f"http://127.0.0.1:{site.server.admin_port}")
     wait_until(lambda: not kept & change_files(site), "the change log is trimmed")
     site.server.stop()
     site.server.args = args
