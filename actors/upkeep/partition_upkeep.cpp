@@ -134,7 +134,7 @@ void PartitionUpkeep::start_steps(UpkeepTime now, UpkeepTime& next_tick) {
     builder_.build(begin_step(building_, "Building an index"));
   if (!is_free(main_)) return;
   if (is_due(splitter_.due())) return splitter_.split(begin_step(main_, "Splitting"));
-  if (is_due(roller_.due(now))) return roller_.roll(begin_step(main_, "Closing a shard"));
+  if (is_due(roller_.due())) return roller_.roll(begin_step(main_, "Closing a shard"));
   constexpr const char* kFeedStep = "Updating a global index";
   if (now < feed_paused_until_ && feeder_.has_new_marks()) return feeder_.offer_new_marks(begin_step(main_, kFeedStep));
   if (is_due(feeder_.due(now)) && is_due(feed_paused_until_)) feeder_.feed(begin_step(main_, kFeedStep, feed_paused_until_));

@@ -1,6 +1,6 @@
-// ShardRoller ends a shard of the table's stream after a long run of writes, and begins the next one. A pause starts the run
-// again, so a reader that lists the shards of a quiet table can stay with the open ones for a whole run. An idle shard stays
-// open, so that whoever was away can tell from a checkpoint whether something was missed (docs/reference/streams.md).
+// ShardRoller ends a shard of the table's stream and begins the next one, a fixed time after the shard's first record or as soon
+// as that record is deleted. So an open shard lacks no record, which matters because some readers take a trimmed checkpoint for
+// the end of its shard. A shard without records stays open (docs/reference/streams.md).
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,17 @@
 
 namespace stator::actors {
 
-// A run lasts this part of the retention: four hours of a day.
+// A shard takes records for this part of the retention: four hours of a day.
 inline constexpr uint64_t kShardsOfRetention = 6;
+
+// What the change log says about a shard.
+struct ShardAge {
+  uint64_t number = 0;
+  raft::Index first = 0;           // the shard's first entry
+  raft::Index seen_through = 0;    // the change log was complete up to this entry
+  model::Stamp first_record = {};  // 0: it has none
+  bool lacks_records = false;
+};
 
 class ShardRoller : public UpkeepTask {
  public:
@@ -18,16 +27,15 @@ class ShardRoller : public UpkeepTask {
 
   // Call it after entries were applied.
   void observe();
-  UpkeepTime due(UpkeepTime now) const;
+  UpkeepTime due() const;
+  // Looks at the open shard, and ends it if it is old.
   void roll(StepDone done);
 
  private:
-  uint64_t run_micros() const { return services_.stream_retention_micros / kShardsOfRetention; }
-
-  // Timestamps of records. A new leader starts a new run.
-  uint64_t run_began_micros_ = 0;
-  uint64_t newest_micros_ = 0;
-  raft::Index tried_at_ = 0;  // the applied index at the last attempt; one that failed is repeated after the next entry
+  ShardAge age_;
+  model::Stamp newest_change_;
+  raft::Index changed_at_ = 0;  // the open shard has no record after this entry
+  UpkeepTime next_look_ = kDueNow;
 };
 
 }  // namespace stator::actors

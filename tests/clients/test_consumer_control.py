@@ -148,14 +148,13 @@ def test_a_finished_shard_that_is_listed_again_is_not_read_again(stator, own_ser
 
     wait_for_keys(hook, write(client, table, "first"))
     wait_until(lambda: write(client, table, next(rounds)) and len(states()) > 2, "two shards close")
-    # A closed shard is unlisted only when a later record expires. Pauses between these writes keep the next one open.
-    wait_until(lambda: write(client, table, next(rounds)) and len(states()) == 1, "the closed shard expires", interval=1.5)
-    wait_until(lambda: (states(), len(leases()), described()["behind"]) == (["held"], 1, 0), "it is forgotten", interval=0.3)
+    # A closed shard is unlisted only when a later record expires, so the last one stays.
+    wait_until(lambda: (states(), len(leases()), described()["behind"]) == (["finished", "held"], 2, 0), "one is forgotten", interval=0.3)
     before = described()["gaps"], hook.names()
     server.stop()
     server.args = []
     server.start()
-    wait_until(lambda: set(states()[:-1]) == {"finished"}, "the longer retention lists the shard again", interval=0.3)
+    wait_until(lambda: states()[:-1].count("finished") == len(states()) - 1 > 1, "the longer retention lists it again", interval=0.3)
     assert (described()["gaps"], hook.names()) == before
 
 

@@ -1,4 +1,7 @@
-"""Checkpoints and open shards outlast a pause in the writes, and streams have tags."""
+"""Checkpoints outlast a pause in the writes, an open shard lacks no record, and streams have tags."""
+
+import subprocess
+import time
 
 import pytest
 from harness import tables
@@ -10,6 +13,7 @@ from harness.checkpoint_reader import (
     wait_until_expired,
 )
 from harness.stream_reader import StreamReader
+from harness.waiting import wait_until
 from harness.webhook import names
 
 STREAM = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
@@ -47,15 +51,68 @@ def test_only_the_checkpoint_after_the_last_expired_record_stays_valid(own_serve
         assert (names(records), list(errors.values())) == (["monday"], expected)
 
 
-def test_the_first_write_after_a_pause_does_not_close_the_shard(own_server):
-    server = own_server(args=["--stream-retention", "1"])
-    table, arn = streamed_table(server.client())
-    shards = StreamReader([server.streams()], arn).shards
-    before = shards()
+def test_only_a_shard_with_records_closes(own_server):
+    server = own_server(args=["--stream-retention", "1", "--partitions-per-table", "1"])
+    (written, arn), (_, unwritten) = streamed_table(server.client()), streamed_table(server.client())
     for day in ("friday", "monday"):
-        server.client().put_item(TableName=table, Item={"pk": {"S": "key"}, "day": {"S": day}})
+        server.client().put_item(TableName=written, Item={"pk": {"S": "key"}, "day": {"S": day}})
         wait_until_expired(server.streams(), arn)
-    assert shards() == before
+    assert len(StreamReader([server.streams()], unwritten).shards()) == 1
+
+
+class FlinkSource:
+    """As the source of flink-connector-dynamodb, it takes a shard for finished if GetShardIterator refuses its checkpoint."""
+
+    def __init__(self, streams, arn):
+        self.streams, self.arn = streams, arn
+        self.checkpoints, self.finished = {}, set()
+
+    def run(self):
+        """Starts from the saved state, and returns the keys that it reads. Parents are listed first."""
+        records = []
+        for shard in (one["ShardId"] for one in StreamReader([self.streams], self.arn).shards()):
+            if shard not in self.finished:
+                records += self._read(shard)
+        return names(records)
+
+    def _read(self, shard):
+        start = self.checkpoints.get(shard, {"ShardIteratorType": "TRIM_HORIZON"})
+        try:
+            iterator = self.streams.get_shard_iterator(StreamArn=self.arn, ShardId=shard, **start)["ShardIterator"]
+        except (self.streams.exceptions.TrimmedDataAccessException, self.streams.exceptions.ResourceNotFoundException):
+            self.finished.add(shard)
+            return []
+        records = self.streams.get_records(ShardIterator=iterator)["Records"]
+        for record in records:
+            self.checkpoints[shard] = {"ShardIteratorType": "AFTER_SEQUENCE_NUMBER", "SequenceNumber": record["dynamodb"]["SequenceNumber"]}
+        return records
+
+
+@pytest.mark.no_round_trip
+@pytest.mark.parametrize("loss", ["expired", "discarded"])
+def test_flink_reads_the_records_after_a_gap(own_server, tmp_path, loss):
+    server = own_server(data_dir=tmp_path / "data", args=["--partitions-per-table", "1"])
+    client, streams = server.client(attempts=5), server.streams(attempts=5)
+    table, arn = streamed_table(client)
+    flink = FlinkSource(streams, arn)
+    client.put_item(TableName=table, Item={"pk": {"S": "read"}})
+    assert flink.run() == ["read"]
+    client.put_item(TableName=table, Item={"pk": {"S": "missed"}})
+    if loss == "expired":
+        restart(server, "--stream-retention", "1")
+    else:
+        command = [server.binary, "space", "discard", table, "--before", "0s", "--admin", f"http://127.0.0.1:{server.admin_port}"]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+        assert done.returncode == 0, done.stderr
+    wait_until_expired(streams, arn)
+    restart(server)
+    assert flink.run() == [] and flink.finished
+
+    def reads_a_new_record():
+        client.put_item(TableName=table, Item={"pk": {"S": "new"}, "at": {"N": str(time.monotonic())}})
+        return flink.run()
+
+    assert set(wait_until(reads_a_new_record, "Flink reads a record that was written after its start")) == {"new"}
 
 
 def test_each_stream_has_tags_of_its_own(cluster):
