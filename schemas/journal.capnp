@@ -31,6 +31,7 @@ struct JournalState {
   ended @9 :Bool;               # the final entry is applied
   history @10 :UInt64;          # a checksum of all applied entries; 0: an earlier release has applied some
   committed @11 :UInt64;        # entries up to here may be in the table already; 0: an earlier release has saved this state
+  rejoinedIn @12 :UInt64;       # as in cluster::JournalState; 0: a new journal, or an earlier release has saved this state
 
   struct TermStart {
     first @0 :UInt64;
@@ -56,6 +57,9 @@ struct JournalEnvelope {
   indexRequests @7 :List(Context);
   indexes @8 :List(ReadIndex);
   history @9 :UInt64;           # as in JournalState, at `applied`
+  answersProbes @10 :Bool;      # false: the sender runs an earlier release
+  probe @11 :UInt64;            # asks for the receiver's position; 0: it does not
+  position @12 :Position;       # null unless it responds to a probe
 
   struct Proposal {
     entry @0 :Data;
@@ -64,6 +68,12 @@ struct JournalEnvelope {
   struct Context {
     instance @0 :UInt64;
     number @1 :UInt64;
+  }
+  struct Position {
+    probe @0 :UInt64;
+    term @1 :UInt64;
+    lastTerm @2 :UInt64;
+    lastIndex @3 :UInt64;
   }
   struct ReadIndex {
     context @0 :Context;

@@ -6,11 +6,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/regions/definition.h"
 #include "api/regions/definition_step.h"
 #include "cluster/replica/disk_room.h"
 #include "model/checksum.h"
 #include "monitoring/log_limiter.h"
 #include "net/regions/region_messages.h"
+#include "os/random.h"
 
 namespace stator::actors {
 namespace {
@@ -22,12 +24,20 @@ constexpr std::chrono::seconds kJournalRowTimeout{5};
 constexpr std::chrono::seconds kJournalFloorInterval{5};
 constexpr std::chrono::milliseconds kJournalEndInterval{500};
 constexpr std::chrono::seconds kJournalWarningInterval{60};
+constexpr std::chrono::seconds kJournalRejoinWarning{10};
 // A call ends so long before its deadline, so that its client learns the cause.
 constexpr std::chrono::milliseconds kJournalAnswerTime{300};
 // A proposal is in its request, in the voter, and in a message or a save.
 constexpr uint64_t kCopiesOfProposal = 3;
 
+constexpr char kNoJournalMajority[] = "This region cannot reach a majority of the table's regions, or is catching up";
+
 JournalHost::Time journal_now() { return std::chrono::steady_clock::now(); }
+
+std::string rejoin_message(const model::Table& table, const std::string& regions) {
+  return "This region has started, and waits for " + regions + " to confirm that it has lost no writes of table " +
+         std::string(model::client_name(table)) + ". If a region is lost for good, use `stator region remove REGION --force`";
+}
 
 }  // namespace
 
@@ -43,11 +53,12 @@ bool may_relay_for(const std::vector<net::RegionReach>& reach, const std::string
 }
 
 JournalHost::JournalHost(JournalServices services, std::shared_ptr<const model::Table> table, std::shared_ptr<PortSlot> partition,
-                         uint64_t number)
+                         uint64_t number, raft::Term first_led_term)
     : services_(std::move(services)),
       table_(std::move(table)),
       partition_(std::move(partition)),
       lead_term_(partition_->get()->lead_term()),
+      first_led_term_(first_led_term),
       number_(number) {}
 
 // --- opening and closing
@@ -78,7 +89,9 @@ void JournalHost::start(cluster::JournalState stored) {
                           cluster::journal_row_key(stored.instance)});
   os::MutexLock lock(mutex_);
   if (closed_) return;
-  voter_.emplace(replication, std::move(stored), seed);
+  voter_.emplace(replication, std::move(stored), seed,
+                 cluster::JournalStart{lead_term_, first_led_term_, os::random<uint64_t>() | 1U});
+  next_rejoin_warning_ = journal_now() + kJournalRejoinWarning;
   for (auto& [token, call] : calls_) submit(token, *std::exchange(call.early, std::nullopt));
   run();
 }
@@ -152,6 +165,12 @@ void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time no
   const std::vector<cluster::JournalWrite> failed = std::exchange(failed_, {});
   std::optional<model::Stamp> floor;
   bool reports_end = false, reports_damage = false;
+  const std::string awaited = awaited_regions(*table);
+  const std::string waiting = awaited.empty() ? "" : rejoin_message(*table, awaited);
+  if (!waiting.empty() && now >= next_rejoin_warning_) {
+    next_rejoin_warning_ = now + kJournalWarningInterval;
+    spdlog::warn("{}", waiting);
+  }
   if (voter_) {
     voter_->set_disk_full(disk_full);
     // A pause of this node is no silence of the others, so at most two ticks are made up for.
@@ -175,12 +194,24 @@ void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time no
   }
   run();
   lock.unlock();
-  for (net::Done& done : expired)
-    done(api::service_unavailable("This region cannot reach a majority of the table's regions, or is catching up", 500));
+  for (net::Done& done : expired) done(api::service_unavailable(waiting.empty() ? kNoJournalMajority : waiting, 500));
   for (const cluster::JournalWrite& write : failed) apply(write);
   if (floor) raise_floors(*floor);
   if (reports_end) report(api::journal_ended_step(*table));
   if (reports_damage) report(api::own_damage_step(*table));
+}
+
+// Empty unless the voter waits for them. It stops waiting for those that are damaged.
+std::string JournalHost::awaited_regions(const model::Table& table) {
+  if (!voter_ || voter_->has_lost_entries() || voter_->awaited().empty()) return {};
+  const auto definition = api::definition_of(table);
+  if (!definition) return {};
+  std::string regions;
+  for (const api::Replica& member : definition->members) {
+    if (member.damaged) voter_->excuse(member.number);
+    if (voter_->awaited().contains(member.number)) regions += (regions.empty() ? "" : " and ") + member.region;
+  }
+  return regions;
 }
 
 std::vector<net::Done> JournalHost::take_expired(Time now) {

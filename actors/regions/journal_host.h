@@ -64,8 +64,9 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   };
 
   // `table` is the strongly consistent one, or a witness's record of it. `number` is not 0, and unique in this process.
+  // `first_led_term`: as in cluster::JournalStart; 0 if the table became global while this process ran.
   JournalHost(JournalServices services, std::shared_ptr<const model::Table> table, std::shared_ptr<PortSlot> partition,
-              uint64_t number);
+              uint64_t number, raft::Term first_led_term);
 
   // Once. Calls wait until the voter's state has been read.
   void open();
@@ -90,6 +91,7 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
 
   void load();
   void start(cluster::JournalState stored);
+  std::string awaited_regions(const model::Table& table) REQUIRES(mutex_);
   void submit(cluster::JournalToken token, const api::JournalRequest& request) REQUIRES(mutex_);
   std::vector<net::Done> take_expired(Time now) REQUIRES(mutex_);
   net::Done take_call(cluster::JournalToken token) REQUIRES(mutex_);
@@ -109,6 +111,7 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   const std::shared_ptr<const model::Table> table_;
   const std::shared_ptr<PortSlot> partition_;
   const raft::Term lead_term_;
+  const raft::Term first_led_term_;
   const uint64_t number_;
 
   mutable os::Mutex mutex_;
@@ -127,6 +130,7 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   Time next_damage_report_ GUARDED_BY(mutex_);
   Time next_unreadable_warning_ GUARDED_BY(mutex_);
   Time next_wait_warning_ GUARDED_BY(mutex_);
+  Time next_rejoin_warning_ GUARDED_BY(mutex_);
   // An entry that is still to be applied is in a damaged file, and there is no other copy.
   bool cannot_apply_ GUARDED_BY(mutex_) = false;
   model::Stamp floor_ GUARDED_BY(mutex_);  // that the partitions have been sent

@@ -30,8 +30,15 @@ void JournalService::stop() {
 }
 
 std::shared_ptr<const JournalService::Journals> JournalService::journals() {
+  const bool is_confirmed = services_.node.has_confirmed_state();
   const auto state = services_.node.state();
   const os::MutexLock lock(mutex_);
+  if (state && is_confirmed && !older_tables_) {
+    auto& older = older_tables_.emplace();
+    for (const auto& [name, table] : state->tables) {
+      if (table.replication) older.insert(table.id);
+    }
+  }
   if (!state || state == state_.lock()) return journals_;
   auto journals = std::make_shared<Journals>();
   for (const auto& [name, table] : state->tables) {
@@ -44,22 +51,35 @@ std::shared_ptr<const JournalService::Journals> JournalService::journals() {
   }
   state_ = state;
   journals_ = std::move(journals);
+  std::erase_if(first_led_terms_, [&by_id = journals_->by_id](const auto& one) { return !by_id.contains(one.first); });
   return journals_;
 }
 
 std::shared_ptr<JournalHost> JournalService::host_of(const Journal& journal, const std::shared_ptr<PortSlot>& partition) {
+  if (!partition->get()) return nullptr;
   // The state from the disk may lack the removal of a member.
-  if (!partition->get() || !partition->get()->is_serving() || !services_.node.has_confirmed_state()) return nullptr;
+  const bool serves = partition->get()->is_serving() && services_.node.has_confirmed_state();
+  const model::TableId id = journal.table->replication->journal;
   os::MutexLock lock(mutex_);
-  if (stopped_) return nullptr;
-  std::shared_ptr<JournalHost>& known = hosts_[journal.table->replication->journal];
+  note_leader(id, *partition->get());
+  const auto first_led = first_led_terms_.find(id);
+  if (stopped_ || !serves || first_led == first_led_terms_.end()) return nullptr;
+  std::shared_ptr<JournalHost>& known = hosts_[id];
   if (known && known->serves(*journal.table, *partition)) return known;
-  const auto host = std::make_shared<JournalHost>(services_, journal.table, partition, ++last_host_);
+  const bool is_new = older_tables_ && !older_tables_->contains(journal.table->id);
+  const auto host =
+      std::make_shared<JournalHost>(services_, journal.table, partition, ++last_host_, is_new ? 0 : first_led->second);
   const auto replaced = std::exchange(known, host);
   lock.unlock();
   host->open();
   if (replaced) replaced->close();
   return host;
+}
+
+// The term is read last, since one that is too high only makes a voter ask the other regions.
+void JournalService::note_leader(model::TableId journal, const PartitionPort& port) {
+  if (!port.leads() && port.leader() == 0) return;
+  if (const raft::Term term = port.term(); term != 0) first_led_terms_.try_emplace(journal, term);
 }
 
 void JournalService::poll(JobTime now) {

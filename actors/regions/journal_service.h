@@ -9,6 +9,8 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -69,6 +71,7 @@ class JournalService final : public StrongAccess, public std::enable_shared_from
   void deliver(const Journal& journal, std::string envelope, net::Reply reply);
   // Starts one if there is none. Null unless this node leads the partition.
   std::shared_ptr<JournalHost> host_of(const Journal& journal, const std::shared_ptr<PortSlot>& partition);
+  void note_leader(model::TableId journal, const PartitionPort& port) REQUIRES(mutex_);
   void poll(JobTime now);
   void ask_voter(std::shared_ptr<api::JournalRequest> request, JournalHost::Time deadline, Replied then);
 
@@ -90,6 +93,9 @@ class JournalService final : public StrongAccess, public std::enable_shared_from
   std::weak_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);  // that journals_ is of
   std::shared_ptr<const Journals> journals_ GUARDED_BY(mutex_) = std::make_shared<const Journals>();
   std::map<model::TableId, std::shared_ptr<JournalHost>> hosts_ GUARDED_BY(mutex_);
+  std::map<model::TableId, raft::Term> first_led_terms_ GUARDED_BY(mutex_);  // as in cluster::JournalStart
+  // The tables that were or had been global when this process started. No voter can have forgotten anything of the others.
+  std::optional<std::set<model::TableId>> older_tables_ GUARDED_BY(mutex_);
   uint64_t last_host_ GUARDED_BY(mutex_) = 0;
   std::map<Item, std::deque<WritePtr>> queues_ GUARDED_BY(mutex_);  // the first of each is under way
   size_t writes_ GUARDED_BY(mutex_) = 0;

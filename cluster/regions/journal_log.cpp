@@ -35,6 +35,7 @@ std::string encode_journal_state(const JournalState& state) {
   out.setEnded(state.applied.ended);
   out.setHistory(state.applied.history);
   out.setCommitted(state.committed);
+  out.setRejoinedIn(state.rejoined_in);
   return flatten(message);
 }
 
@@ -77,6 +78,7 @@ std::optional<JournalState> decode_journal_state(std::string_view value) {
     for (const auto start : in.getTerms()) state.terms.push_back({start.getFirst(), start.getTerm()});
     state.applied = {in.getApplied(), model::Stamp{in.getStamp()}, in.getEnded(), in.getHistory()};
     state.committed = std::max(in.getCommitted(), in.getApplied());
+    state.rejoined_in = in.getRejoinedIn();
     return state;
   });
   if (!decoded.ok() || !is_whole_journal(*decoded)) return std::nullopt;
@@ -112,6 +114,11 @@ void JournalLog::set_committed(raft::Index index) {
   if (index <= state_.committed) return;
   STATOR_ASSERT(index <= state_.last, "Raft hands out only entries that are saved");
   state_.committed = index;
+  changed_ = true;
+}
+
+void JournalLog::set_rejoined_in(raft::Term term) {
+  state_.rejoined_in = term;
   changed_ = true;
 }
 

@@ -32,7 +32,8 @@ struct JournalState {
   raft::Index last = 0;
   std::vector<raft::TermStart> terms;  // of (truncated, last]
   JournalProgress applied;
-  raft::Index committed = 0;  // saved before the entries up to it are applied, so the table has no write beyond it
+  raft::Index committed = 0;   // saved before the entries up to it are applied, so the table has no write beyond it
+  raft::Term rejoined_in = 0;  // the term of the journal's partition in which a voter last knew that it had forgotten nothing
 };
 
 std::string journal_row_key(raft::Index index);
@@ -50,6 +51,7 @@ class JournalLog {
   void set_applied(const JournalProgress& applied);
   // Ignores an index that is not above the present one.
   void set_committed(raft::Index index);
+  void set_rejoined_in(raft::Term term);
   bool has_unsaved_entries() const { return !unsaved_.empty(); }
   // The next batch; empty if nothing has changed. It deletes some of the entries up to `truncatable`.
   std::vector<model::RowWrite> take_rows(raft::Index truncatable);

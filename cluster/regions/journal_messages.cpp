@@ -54,6 +54,12 @@ std::optional<JournalEnvelope> read_journal_envelope(schemas::JournalEnvelope::R
   envelope.applied = in.getApplied();
   envelope.applied_by_all = in.getAppliedByAll();
   envelope.history = in.getHistory();
+  envelope.answers_probes = in.getAnswersProbes();
+  envelope.probe = in.getProbe();
+  if (in.hasPosition()) {
+    const auto position = in.getPosition();
+    envelope.position = JournalPosition{position.getProbe(), position.getTerm(), position.getLastTerm(), position.getLastIndex()};
+  }
   if (const auto bundle = in.getRaft(); bundle.size() != 0) {
     auto messages = decode_raft_messages(view_of(bundle));
     if (!messages.ok()) return {};
@@ -109,6 +115,15 @@ std::string encode_journal_envelope(const JournalEnvelope& envelope) {
   out.setApplied(envelope.applied);
   out.setAppliedByAll(envelope.applied_by_all);
   out.setHistory(envelope.history);
+  out.setAnswersProbes(envelope.answers_probes);
+  out.setProbe(envelope.probe);
+  if (envelope.position) {
+    auto position = out.initPosition();
+    position.setProbe(envelope.position->probe);
+    position.setTerm(envelope.position->term);
+    position.setLastTerm(envelope.position->last_term);
+    position.setLastIndex(envelope.position->last_index);
+  }
   out.setRaft(data_of(bundle));
   auto proposals = out.initProposals(static_cast<uint>(envelope.proposals.size()));
   for (uint i = 0; i < proposals.size(); ++i) {

@@ -46,6 +46,14 @@ struct JournalAddress {
   uint16_t sender = 0;
 };
 
+// How far a voter has come in Raft.
+struct JournalPosition {
+  uint64_t probe = 0;  // that this responds to
+  raft::Term term = 0;
+  raft::Term last_term = 0;
+  raft::Index last_index = 0;
+};
+
 struct JournalEnvelope {
   struct Proposal {
     std::string entry;
@@ -63,7 +71,10 @@ struct JournalEnvelope {
   std::vector<Proposal> proposals;
   std::vector<JournalContext> index_requests;
   std::vector<ReadIndex> indexes;
-  uint64_t history = 0;  // JournalProgress::history, at `applied`
+  uint64_t history = 0;        // JournalProgress::history, at `applied`
+  bool answers_probes = true;  // false: the sender runs an earlier release
+  uint64_t probe = 0;          // asks for the receiver's position (journal_rejoin.h); 0: it does not
+  std::optional<JournalPosition> position;
 };
 
 std::string encode_journal_envelope(const JournalEnvelope& envelope);

@@ -13,6 +13,7 @@ namespace {
 // election timeout, unless a single entry is larger.
 constexpr size_t kJournalAppendBytes = 128 * 1024;
 constexpr size_t kJournalEnvelopeBytes = 64 * 1024;  // it is closed once it has this much
+constexpr uint64_t kJournalProbeTicks = 5;
 
 raft::ReplicaId voter_of_member(uint16_t member) { return raft::ReplicaId(uint64_t{member} + 1); }
 uint16_t member_of_voter(raft::ReplicaId voter) { return static_cast<uint16_t>(voter.value - 1); }
@@ -54,11 +55,12 @@ raft::Node journal_raft(const model::Replication& replication, const JournalStat
 
 }  // namespace
 
-JournalVoter::JournalVoter(const model::Replication& replication, JournalState stored, uint64_t seed)
+JournalVoter::JournalVoter(const model::Replication& replication, JournalState stored, uint64_t seed, const JournalStart& start)
     : address_{replication.global_id, replication.journal_base, replication.self},
       members_(journal_members(replication)),
       witness_(replication.witness()),
       campaigns_first_(is_first_replica(replication)),
+      partition_term_(start.term),
       log_(std::move(stored)),
       node_(journal_raft(replication, log_.state(), seed)),
       commit_saved_(log_.state().committed),
@@ -67,6 +69,13 @@ JournalVoter::JournalVoter(const model::Replication& replication, JournalState s
       applied_keys_(applied().index),
       history_(applied().index, applied().history) {
   node_.set_reluctant(witness_);  // a leader with clients saves them a round trip
+  if (log_.state().rejoined_in >= start.first_led_term) {
+    log_.set_rejoined_in(partition_term_);
+    return;
+  }
+  std::set<uint16_t> others(members_.begin(), members_.end());
+  others.erase(address_.sender);
+  rejoin_.emplace(std::move(others), start.probe);
 }
 
 std::optional<uint16_t> JournalVoter::leader() const {
@@ -76,6 +85,11 @@ std::optional<uint16_t> JournalVoter::leader() const {
 void JournalVoter::tick() {
   ++ticks_;
   calls_due_ = true;
+  if (is_waiting()) {
+    if (ticks_ % kJournalProbeTicks != 1 || has_lost_entries_) return;
+    for (const uint16_t member : awaited()) send_probe(member);
+    return;
+  }
   node_.tick();
   if (campaigns_first_ && node_.term() == 0) node_.campaign();
   if (disk_full_) hand_over();
@@ -98,13 +112,14 @@ raft::Violation JournalVoter::receive(JournalEnvelope envelope) {
     return violation;
   applied_by_[sender] = std::max(applied_by_[sender], envelope.applied);
   applied_by_all_ = std::max(applied_by_all_, envelope.applied_by_all);
+  exchange_positions(envelope);
   for (raft::Message& message : envelope.raft) {
     diverged_ |= contradicts_log(message);
     if (diverged_ || !accepts(message, sender)) continue;
     if (const raft::Violation found = node_.step(std::move(message)); found != raft::Violation::kNone) violation = found;
   }
   if (leader() == sender) diverged_ |= !history_.compare(envelope.applied, envelope.history);
-  if (diverged_) return violation;
+  if (diverged_ || is_waiting()) return violation;
   for (const JournalEnvelope::Proposal& proposal : envelope.proposals) {
     if (const auto head = decode_journal_entry_head(proposal.entry)) lead_proposal(head->key, proposal.entry, proposal.read_at);
   }
@@ -116,6 +131,7 @@ raft::Violation JournalVoter::receive(JournalEnvelope envelope) {
 // A journal has neither snapshots nor entries that change its members.
 bool JournalVoter::accepts(const raft::Message& message, uint16_t sender) const {
   if (message.from != voter_of_member(sender) || std::holds_alternative<raft::SnapshotChunk>(message.body)) return false;
+  if (rejoin_ && (is_waiting() || !rejoin_->allows(message, position()))) return false;
   const auto* append = std::get_if<raft::Append>(&message.body);
   if (append == nullptr) return true;
   return std::ranges::all_of(append->entries, [this](const raft::Entry& entry) {
@@ -137,6 +153,44 @@ bool JournalVoter::contradicts_log(const raft::Message& message) const {
   };
   return differs({append->prev_index, append->prev_term, raft::EntryKind::kNoop, nullptr}) ||
          std::ranges::any_of(append->entries, differs);
+}
+
+// --- after a start of the region
+
+JournalPosition JournalVoter::position() const {
+  const JournalState& stored = log_.state();
+  return {0, node_.term(), stored.terms.empty() ? stored.truncated_term : stored.terms.back().term, stored.last};
+}
+
+// A voter of an earlier release ignores the probe, but it responds to a pre-vote. None is ever granted for term 0.
+void JournalVoter::send_probe(uint16_t member) {
+  envelope_for(member, 0).probe = rejoin_->probe();
+  send({voter_of_member(address_.sender), voter_of_member(member), 0, raft::PreVoteRequest{}});
+}
+
+void JournalVoter::exchange_positions(const JournalEnvelope& envelope) {
+  const uint16_t sender = envelope.address.sender;
+  if (envelope.probe != 0) {
+    JournalPosition own = position();
+    own.probe = envelope.probe;
+    envelope_for(sender, sizeof own).position = own;
+  }
+  if (!is_waiting()) return;
+  if (!envelope.answers_probes) return take_position(sender, {});
+  if (envelope.position && envelope.position->probe == rejoin_->probe()) return take_position(sender, *envelope.position);
+  // It has just started too, and may have missed this voter's probe.
+  if (envelope.probe != 0 && rejoin_->awaited().contains(sender) && !envelope.position) send_probe(sender);
+}
+
+void JournalVoter::excuse(uint16_t member) {
+  if (is_waiting()) take_position(member, {});
+}
+
+void JournalVoter::take_position(uint16_t member, const JournalPosition& position) {
+  rejoin_->responded(member, position);
+  if (rejoin_->term() <= node_.term()) return;
+  // Any message of a later term makes Raft adopt that term, and so refuse the leaders of earlier ones.
+  (void)node_.step({voter_of_member(member), voter_of_member(address_.sender), rejoin_->term(), raft::HeartbeatResponse{}});
 }
 
 // --- the leader
@@ -223,6 +277,10 @@ void JournalVoter::begin_save() {
   saving_ = true;
   applied_being_saved_ = applied().index;
   history_being_saved_ = applied().history;
+  if (rejoin_ && rejoin_->is_complete(position())) {
+    rejoin_.reset();
+    log_.set_rejoined_in(partition_term_);
+  }
   // A voter may have applied entries whose acknowledgements were lost. Raft sends those again, and a journal has no snapshot to
   // send in their place.
   raft::Index truncatable = applied_by_all();

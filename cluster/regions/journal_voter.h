@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "cluster/regions/journal_keys.h"
 #include "cluster/regions/journal_log.h"
 #include "cluster/regions/journal_messages.h"
+#include "cluster/regions/journal_rejoin.h"
 #include "model/replication.h"
 #include "raft/node.h"
 
@@ -47,9 +49,18 @@ struct JournalOutputs {
   bool empty() const { return !save && messages.empty() && writes.empty() && log_reads.empty() && replies.empty(); }
 };
 
+// Tells a failover within the region from a start of the whole region. The terms are those of the journal's partition. No leader
+// keeps its term through a restart, so a state that was saved in `first_led_term` or later is of a voter that ran beside this
+// process.
+struct JournalStart {
+  raft::Term term = 1;            // in which this instance's node leads
+  raft::Term first_led_term = 1;  // the first in which this process has seen a leader
+  uint64_t probe = 1;             // random, and not 0
+};
+
 class JournalVoter {
  public:
-  JournalVoter(const model::Replication& replication, JournalState stored, uint64_t seed);
+  JournalVoter(const model::Replication& replication, JournalState stored, uint64_t seed, const JournalStart& start = {});
 
   // --- calls of the region; each gets one reply, unless it is cancelled ---
 
@@ -71,6 +82,8 @@ class JournalVoter {
   void set_disk_full(bool full);
   // If it leads, it tries to let another voter lead. Each attempt chooses the next one.
   void hand_over();
+  // A damaged member responds to nothing, so the voter stops waiting for it.
+  void excuse(uint16_t member);
   void saved();
   void writes_applied();
   void log_loaded(uint64_t id, std::vector<raft::Entry> entries);
@@ -84,6 +97,8 @@ class JournalVoter {
   // Of the entries in memory.
   uint64_t log_bytes() const { return node_.cached_bytes() + node_.applying_bytes(); }
   std::optional<uint16_t> leader() const;
+  // The members whose response it needs before it takes part (journal_rejoin.h).
+  std::set<uint16_t> awaited() const { return rejoin_ ? rejoin_->awaited() : std::set<uint16_t>(); }
   // The index of a committed entry that cannot be read, and at which applying has stopped; 0: none.
   raft::Index unreadable() const { return unreadable_; }
   // Its stored log lacks entries that it has acknowledged, as after a start from an older copy of the data, or it has applied
@@ -125,6 +140,11 @@ class JournalVoter {
   void lead_read(uint16_t member, JournalContext context);
   void read_confirmed(const raft::ReadState& read);
   raft::Index applied_by_all();
+  JournalPosition position() const;
+  bool is_waiting() const { return rejoin_ && !rejoin_->awaited().empty(); }
+  void send_probe(uint16_t member);
+  void exchange_positions(const JournalEnvelope& envelope);
+  void take_position(uint16_t member, const JournalPosition& position);
 
   // journal_voter_calls.cpp
   void ask_leader();
@@ -140,11 +160,13 @@ class JournalVoter {
   const std::vector<uint16_t> members_;
   const bool witness_;
   const bool campaigns_first_;
+  const raft::Term partition_term_;
   JournalLog log_;
   raft::Node node_;
   JournalOutputs out_;
   uint64_t ticks_ = 0;
   bool disk_full_ = false;
+  std::optional<JournalRejoin> rejoin_;  // none: the voter knows that it has forgotten nothing that matters
 
   bool saving_ = false;
   raft::Index commit_saved_ = 0;                // no later entry is applied yet

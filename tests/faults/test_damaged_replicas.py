@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import signal
 import subprocess
 
 import pytest
@@ -294,12 +295,21 @@ def test_a_leader_that_cannot_read_its_journal_lets_another_one_lead(own_regions
     # The journal may need an election, which can outlast the timeout of a request.
     tables.put_many(east.client(attempts=5), TABLE, WRITTEN.values())
     assert items_of(west.client(), TABLE, ConsistentRead=True) == WRITTEN
-    east.stop()
     west.stop()
     file = max(west.data_dir.glob("stores/0/items/*.ldb"), key=lambda one: one.stat().st_size)
     garble_items(file, file.stat().st_size // 2)
-    west.start()
-    south.start()
+
+    def start_and_wait_only_for(region, other):
+        region.start()
+        read = region.client().scan
+        wait_until(lambda: f"for {other} to confirm" in tables.refusal(read, TableName=TABLE, ConsistentRead=True)[1], "the east responds")
+
+    # Both need a response of the east, which must not get to lead.
+    start_and_wait_only_for(south, WEST)
+    os.kill(south.pid, signal.SIGSTOP)
+    start_and_wait_only_for(west, SOUTH)
+    east.stop()
+    os.kill(south.pid, signal.SIGCONT)
     wait_until(lambda: f'stator_journal_leader{{table="{TABLE}"}} 1' in west.metrics(), "the west leads")
     east.start()
     wait_until(lambda: items_of(south.client(), TABLE) == WRITTEN, "the south catches up")

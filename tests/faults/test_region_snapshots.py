@@ -11,9 +11,11 @@ from harness.regions import (
     EAST,
     SOUTH,
     WEST,
+    LocalRegions,
     Region,
     add_replica,
     items_of,
+    make_strong,
     pair,
     replica_states,
     table_status,
@@ -123,6 +125,66 @@ def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_repl
     wait_until(lambda: not replica_states(both.east, both.table) and not table_status(both.west, both.table), "it is deleted")
     add_replica(both.east, both.table, WEST)
     assert sorted(items_of(both.west, both.table)) == ["east", "west"]
+
+
+def test_a_strong_table_loses_no_write_that_the_copy_has_forgotten(request, tmp_path):
+    """Only the east and the west have the write. The west forgets it, and then reaches only the south."""
+    with ended_after(request) as made:
+        made += [Region(name, data_dir=tmp_path / name) for name in (EAST, WEST, SOUTH)]
+        east, west, south = made
+        for region in made:
+            region.start()
+        pair(*made)
+        table = tables.create(east.client())
+        make_strong(east.client(), table, [WEST, SOUTH])
+
+        def put(region, key):
+            region.client(attempts=30).put_item(TableName=table, Item={"pk": {"S": key}})
+
+        west.stop()
+        shutil.copytree(tmp_path / WEST, tmp_path / "copy")
+        west.start()
+        west.client(attempts=30).scan(TableName=table, ConsistentRead=True)
+        south.kill()
+        put(east, "acknowledged")
+        for region in (east, west):
+            region.kill()
+        shutil.rmtree(tmp_path / WEST)
+        shutil.copytree(tmp_path / "copy", tmp_path / WEST)
+        for region in (west, south):
+            region.start()
+
+        def is_refused_and_logged():
+            try:
+                items = items_of(south.client(), table, ConsistentRead=True)
+            except ClientError:
+                return f"waits for {EAST} to confirm" in south.log_path.read_text()
+            pytest.fail(f"the south serves the table without the east, with the items {list(items)}")
+
+        wait_until(is_refused_and_logged, "the south waits for the east")
+        east.start()
+        put(south, "later")
+        assert sorted(items_of(south.client(attempts=30), table, ConsistentRead=True)) == ["acknowledged", "later"]
+
+
+def test_a_failover_within_a_region_does_not_wait_for_a_lost_region(request, tmp_path):
+    """The clients sign for the east, to which other regions would forward their requests."""
+    names = [WEST, SOUTH, "ca-central-1"]
+    with ended_after(request) as made:
+        regions = LocalRegions(tmp_path / "data", names, nodes=3)
+        made.append(regions)
+        regions.start()
+        table = tables.create(regions.client(WEST))
+        make_strong(regions.client(WEST), table, names[1:])
+        regions.client(WEST, attempts=30).put_item(TableName=table, Item={"pk": {"S": "0"}})
+        regions.run("cut", names[2])
+        west = regions.clusters[WEST]
+        for number in west.numbers:
+            west.kill(number)
+            regions.client(SOUTH, attempts=30).put_item(TableName=table, Item={"pk": {"S": str(number)}})
+            west.restart(number)
+            west.wait_until_whole()
+        assert len(items_of(regions.client(SOUTH, attempts=30), table, ConsistentRead=True)) == 1 + len(west.numbers)
 
 
 def test_a_replica_that_is_being_deleted_stays_if_its_peer_has_forgotten_the_table(request, tmp_path):

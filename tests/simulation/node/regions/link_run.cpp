@@ -256,7 +256,7 @@ void LinkRun::copy_over_a_narrow_link() {
   if (wan_->longest_queue > kSecond) throw simulation::Violation("a copy makes other messages wait for more than a second");
 }
 
-// No strong write is under way, since one that only a single other region has could be lost (docs/operate/global_tables.md).
+// The clients stop first, since the restored region is fenced and could not go on with them.
 void LinkRun::restore(Site& site, const std::vector<Disk::Copy>& copies) {
   phase_ = "older disks in " + site.name;
   stop_clients();

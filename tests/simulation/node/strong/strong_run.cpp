@@ -18,6 +18,8 @@ namespace {
 constexpr Nanos kStrongSettles = 120 * kSecond;
 // After a region has been cut off, the others serve again within this time. A witness lets several elections pass.
 constexpr Nanos kStrongFailover = 30 * kSecond;
+// A region that has started needs both others once, for a few round trips.
+constexpr Nanos kStrongRejoin = 10 * kSecond;
 constexpr uint32_t kStrongPartitionsMax = 4;
 
 constexpr char kCreateStrongTable[] = R"({"TableName":"Tab","BillingMode":"PAY_PER_REQUEST",
@@ -231,6 +233,7 @@ void StrongRun::set_cut_off(const Site& site, bool cut) {
 
 void StrongRun::cut_off_each_region() {
   for (const auto& site : sites_) await(site->name + " is whole", [&] { return site->cluster.whole(); });
+  sleep(kStrongRejoin);
   for (const auto& lost : sites_) {
     set_cut_off(*lost, true);
     const Nanos until = now() + kStrongFailover;

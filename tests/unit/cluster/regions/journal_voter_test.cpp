@@ -21,7 +21,10 @@ class JournalVoterTest : public testing::Test {
     std::vector<std::pair<std::string, uint64_t>> writes;  // key and stamp
     std::map<JournalToken, JournalReply> replies;
     std::map<std::string, std::string> rows_at_write;  // as the last write was handed out
+    raft::Term partition_term = 0;
+    raft::Term first_led_term = 1;
     bool cut = false;
+    bool ignores_probes = false;  // it runs an earlier release
     bool loses_acknowledgements = false;
     bool replaced = false;  // its saves are never answered
   };
@@ -31,6 +34,13 @@ class JournalVoterTest : public testing::Test {
     run(10);
   }
 
+  // All nodes of the region start, so none knows whether the rows are up to date.
+  void start_region(uint16_t member) {
+    regions[member].first_led_term = regions[member].partition_term + 1;
+    restart(member);
+  }
+
+  // A failover within the region.
   void restart(uint16_t member) {
     Region& region = regions[member];
     const auto stored = region.rows.find(journal_row_key(0));
@@ -38,7 +48,7 @@ class JournalVoterTest : public testing::Test {
     replication.consistency = model::Consistency::kStrong;
     replication.journal_base = model::Stamp{1000};
     region.voter.emplace(replication, stored == region.rows.end() ? JournalState{} : decode_journal_state(stored->second).value(),
-                         member + 1);
+                         member + 1, JournalStart{++region.partition_term, region.first_led_term, ++last_token});
     region.replaced = false;
   }
 
@@ -57,6 +67,8 @@ class JournalVoterTest : public testing::Test {
       std::erase_if(envelope.raft, [&](const raft::Message& message) {
         return region.loses_acknowledgements && std::holds_alternative<raft::AppendResponse>(message.body);
       });
+      envelope.answers_probes = !region.ignores_probes;
+      if (regions[to].ignores_probes) envelope.probe = 0;
       if (!region.cut && !regions[to].cut) regions[to].voter->receive(std::move(envelope));
     }
     std::set<std::string> keys;
@@ -206,6 +218,83 @@ TEST_F(JournalVoterTest, AVoterLearnsOfItsLossFromOneThatHasRestarted) {
   EXPECT_EQ(regions[1].voter->leader(), std::nullopt);
 }
 
+class RestoredJournalTest : public JournalVoterTest {
+ protected:
+  // Only regions 0 and 1 have the write. Then region 1 is started on an older copy, and reaches only region 2.
+  RestoredJournalTest() {
+    regions[2].cut = true;
+    const auto older = regions[1].rows;
+    const JournalToken write = propose(0, "acknowledged");
+    run(100);
+    EXPECT_EQ(verdict(0, write), Verdict::kApplied);
+    regions[0].cut = true;
+    regions[2].cut = false;
+    regions[1].rows = older;
+    regions[1].writes.clear();
+    start_region(1);
+    read = sync(2);
+    run(100);
+  }
+
+  JournalToken read = 0;
+};
+
+TEST_F(RestoredJournalTest, NobodyLeadsUntilTheRegionWithTheWriteReturns) {
+  EXPECT_EQ(verdict(2, read), std::nullopt);
+  EXPECT_EQ(regions[1].voter->awaited(), std::set<uint16_t>{0});
+  restart(1);
+  run(100);
+  EXPECT_EQ(verdict(2, read), std::nullopt) << "a failover has ended the wait";
+  regions[0].cut = false;
+  run(100);
+  EXPECT_EQ(verdict(2, read), Verdict::kApplied);
+  EXPECT_EQ(regions[2].writes.size(), 1u);
+}
+
+TEST_F(RestoredJournalTest, AResponseAloneLetsNobodyLeadWithoutTheWrite) {
+  regions[2].cut = true;
+  regions[0].cut = false;
+  regions[1].voter->set_disk_full(true);  // so it does not get the write back
+  run(10);
+  ASSERT_TRUE(regions[1].voter->awaited().empty() && regions[1].writes.empty());
+  regions[1].voter->set_disk_full(false);
+  regions[0].cut = true;
+  regions[2].cut = false;
+  run(200);
+  EXPECT_EQ(verdict(2, read), std::nullopt);
+}
+
+TEST_F(RestoredJournalTest, ADamagedRegionIsNotAwaited) {
+  regions[1].voter->excuse(0);
+  run(100);
+  EXPECT_EQ(verdict(2, read), Verdict::kApplied);
+}
+
+TEST_F(JournalVoterTest, AllRegionsStartTogetherWithDifferentLogs) {
+  regions[0].cut = true;
+  const JournalToken write = propose(1, "a");
+  run(100);
+  ASSERT_EQ(verdict(1, write), Verdict::kApplied);
+  regions[0].cut = false;
+  for (uint16_t member = 0; member < 3; ++member) start_region(member);
+  run(100);
+  EXPECT_EQ(regions[0].writes.size(), 1u);
+}
+
+TEST_F(JournalVoterTest, ARegionThatHasRejoinedSurvivesFailoversWithoutTheThird) {
+  for (const bool among_earlier_releases : {false, true}) {
+    regions[0].ignores_probes = regions[2].ignores_probes = among_earlier_releases;
+    regions[0].cut = false;
+    start_region(1);
+    run(100);
+    regions[0].cut = true;
+    restart(1);
+    const JournalToken write = propose(1, "a");
+    run(100);
+    EXPECT_EQ(verdict(1, write), Verdict::kApplied);
+  }
+}
+
 class ForgetfulJournalTest : public JournalVoterTest {
  protected:
   struct Story {
@@ -214,7 +303,8 @@ class ForgetfulJournalTest : public JournalVoterTest {
     bool idle = false;     // no client writes or reads afterwards
   };
 
-  // Region 1 forgets a write that only region 0 has too, and goes on with region 2. Then region 0 returns.
+  // Region 1 forgets a write that only region 0 has too, without a start of all its nodes, and goes on with region 2. Then region
+  // 0 returns.
   void lose_a_write(const Story& story) {
     regions[2].cut = true;
     const auto older = regions[1].rows;
