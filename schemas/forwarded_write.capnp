@@ -108,6 +108,7 @@ struct ForwardedWrite {
     voucherTerm @12 :UInt64;
     handlesConflicts @13 :Bool;
     claim @14 :UInt64;            # from log format 14 on
+    newestTable @15 :UInt64;      # the same
 
     struct Lock {
       table @0 :Data;

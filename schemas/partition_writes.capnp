@@ -66,6 +66,7 @@ struct UnparsedStep {
   clientRequest @14 :Data;
   handlesConflicts @15 :Bool;
   claim @16 :UInt64;
+  newestTable @17 :UInt64;
 }
 
 struct UnparsedStepLock {

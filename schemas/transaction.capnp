@@ -29,12 +29,14 @@ struct TransactionRecord {
   givenUp @4 :List(Data);     # attempts, and calls of clients, that must not be committed any more
   # From log format 14 on (cluster/transactions/token_claims.h):
   revoked @5 :UInt64;         # claims on the token up to this stamp decide nothing here any more
-  claim @6 :Claim;            # only in the table of tokens, where a record has nothing else but `changed`
+  claim @6 :TokenClaim;       # only in the table of tokens, where a record has nothing else but `changed`
+}
 
-  struct Claim {
-    home @0 :LockName;        # the first item of the request that has the token; `at` names the claim
-    begun @1 :UInt64;         # when that request arrived, by its coordinator's clock
-  }
+struct TokenClaim {
+  home @0 :LockName;          # the first item of the request that has the token; `at` names the claim
+  begun @1 :UInt64;           # when that request arrived, by its coordinator's clock
+  digest @2 :Data;            # of that request
+  newestTable @3 :UInt64;     # the highest id of its tables
 }
 
 struct LockName {
@@ -51,6 +53,7 @@ struct StepNote {
   locks @2 :List(LockName);   # of that attempt; or those that were just made
   marks @3 :List(ReadMark);   # of a read, one a part
   decided @4 :UInt64;         # the stamp of the decision; 0: there is none, or the home's version does not tell
+  earlier @5 :TokenClaim;     # in the response to a claim: the one that was there
 
   struct ReadMark {
     index @0 :UInt64;

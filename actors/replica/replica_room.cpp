@@ -41,6 +41,10 @@ std::optional<api::Error> ReplicaRoom::refuse(const cluster::SpaceEffect& effect
     return no_disk_room(take_room(DiskWork::kFreeingWrite, effect.written_bytes),
                         "the reserve is used up, so deletions wait too. If this lasts, delete a table or enlarge the disk");
   }
+  if (effect.is_accepted_claim) {
+    return no_disk_room(take_room(DiskWork::kTokenClaim, effect.written_bytes),
+                        "half of the reserve is used, so transactions are refused. Single deletions still work");
+  }
   std::string limit = limit_message();
   const DiskWork work = effect.grows_table ? DiskWork::kGrowingWrite : DiskWork::kOtherWrite;
   const Shortage shortage = take_room(work, effect.written_bytes, !limit.empty());

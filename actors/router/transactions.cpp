@@ -209,7 +209,8 @@ api::Result<void> Transactions::begin(const api::RequestPtr& request, const net:
       if (tokens_.contradicts(run->transaction, run->digest, steady_micros(), context.oldest_table))
         return done(api::idempotent_parameter_mismatch()), api::Result<void>();
       if (const RoutesPtr routes = caller_.routes(); routes && routes->map.active_version() >= cluster::kTokenClaimFormatVersion)
-        run->token = {{std::string(model::kTokenTableName), cluster::token_key(run->transaction)}, context.oldest_table};
+        run->token = {
+            {std::string(model::kTokenTableName), cluster::token_key(run->transaction)}, run->digest, context.oldest_table};
     }
   }
   run->done = std::move(done);

@@ -76,14 +76,16 @@ struct TransactionStepRequest : Request {
   std::shared_ptr<const TransactionNames> names;
   std::vector<RequestPtr> parts;  // the client's actions on this partition; else one LockedItemRequest a key
   std::vector<LockName> locks;    // kDecide: all of the other partitions. kCommit, kCancel: one a part
-  TransactionId digest{};         // kJudge, kDecide
-  bool repeated = false;          // an earlier attempt of the call may still be on its way
+  TransactionId digest{};         // kJudge, kDecide, kClaim
+  // An earlier attempt of the call may still be on its way. kClaim: it was refused, and the actions have been accepted since.
+  bool repeated = false;
   // The coordinator tries again after a conflict, and accepts conflicts in a kJudge that is not refused. One of an older release
   // does neither, so its steps wait at locks as they did in that release.
   bool handles_conflicts = false;
   // Names a claim on the token; 0: none. kDecide: the request's. kGiveUp: the newest that is to be revoked. kClaim: one that has
   // been revoked, and may be replaced.
   model::Stamp claim = {};
+  model::TableId newest_table = {};  // kClaim: the highest id of the transaction's tables
   // By which another node reads the client's actions: the client's request, and which of its parts these are.
   std::shared_ptr<const std::string> body;
   std::vector<uint32_t> indexes;

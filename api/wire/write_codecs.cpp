@@ -142,6 +142,7 @@ void unparsed_step_message(Fields& field, TransactionStepRequest& step) {
   field("clientRequest", client);
   field("handlesConflicts", step.handles_conflicts);
   field("claim", step.claim);
+  field("newestTable", step.newest_table);
   if (!field.accepted()) return;
   step.names = std::make_shared<const TransactionNames>(std::move(names));
   step.body = std::make_shared<const std::string>(std::move(client));

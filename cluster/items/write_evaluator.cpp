@@ -169,18 +169,18 @@ api::Evaluation evaluate_kind(const WriteScope& scope, const action::JournalStep
 api::Evaluation evaluate_kind(const WriteScope& scope, const action::TransactionStep& action) {
   const api::TransactionStepRequest& step = *action.request;
   StepContext context = step_context_of(scope, action);
-  // The transaction may be one that frees space.
   if (scope.space != nullptr && step.phase == api::TransactionPhase::kClaim) {
     constexpr uint64_t kClaimBytes = 256;
-    if (auto refused = scope.space->refuse({kClaimBytes + step.names->home_key.size(), /*frees=*/true, false, true}))
-      return std::move(*refused);
+    const SpaceEffect effect{.written_bytes = kClaimBytes + step.names->home_key.size(), .is_accepted_claim = step.repeated};
+    if (auto refused = scope.space->refuse(effect)) return std::move(*refused);
   }
   const bool consumes = step.phase == api::TransactionPhase::kLock || step.phase == api::TransactionPhase::kDecide;
   std::optional<api::Error> no_space;
-  if (consumes && (scope.is_throttled() || scope.space != nullptr)) {
+  const bool is_charged = consumes && scope.is_throttled();
+  if (is_charged || ((consumes || step.phase == api::TransactionPhase::kJudge) && scope.space != nullptr)) {
     context.charge = [&](const api::EvaluatedParts& parts) {
       if (scope.space != nullptr) no_space = scope.space->refuse(space_effect_of(scope.table, parts.changes));
-      if (no_space || !scope.is_throttled()) return no_space;
+      if (no_space || !is_charged) return no_space;
       return charge_transaction(scope, action, parts);
     };
   }

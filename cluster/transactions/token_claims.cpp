@@ -19,11 +19,11 @@ ClaimVerdict judge_claim(const api::TransactionStepRequest& step, const std::opt
     const LockName& home = held->home;
     // The record at a common home tells the requests apart.
     const bool is_same_home = home.table_id == names.home_id && home.table == names.home_table && home.key == names.home_key;
-    if (!is_same_home && home.at != step.claim) return {{.state = StepState::kRefused, .locks = {home}}};
-    if (is_same_home) verdict.note.locks = {home};
+    if (!is_same_home && home.at != step.claim) return {{.state = StepState::kRefused, .earlier = held}};
+    if (is_same_home) verdict.note.earlier = held;
   }
   verdict.note.decided = stamp;
-  verdict.claim = {{names.home_table, names.home_key, stamp, names.home_id}, names.begun};
+  verdict.claim = {{names.home_table, names.home_key, stamp, names.home_id}, names.begun, step.digest, step.newest_table};
   return verdict;
 }
 

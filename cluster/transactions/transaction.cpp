@@ -83,6 +83,8 @@ std::shared_ptr<api::TransactionStepRequest> step_of_items(const TransactionSend
   auto step = api::new_step(send.phase, std::move(names), std::move(locks));
   step->repeated = send.repeated;
   step->claim = send.claim;
+  step->digest = send.digest;
+  step->newest_table = send.newest_table;
   return step;
 }
 
@@ -124,12 +126,22 @@ TransactionAttempt::TransactionAttempt(std::shared_ptr<const api::TransactionNam
 
 TransactionAttempt::Sends TransactionAttempt::begin() {
   Sends sends;
-  if (token_ && token_->claim == model::Stamp{})
-    sends.push_back({TransactionPhase::kClaim, 0, {token_->place}, names_->attempt, {}, false, token_->revoked});
-  for (uint32_t group = 0; groups_.size() > 1 && group < groups_.size(); ++group)
+  if (token_ && token_->claim == model::Stamp{}) sends.push_back(claim());
+  is_judged_ = groups_.size() > 1;
+  for (uint32_t group = 0; is_judged_ && group < groups_.size(); ++group)
     sends.push_back({group == 0 ? TransactionPhase::kJudge : TransactionPhase::kLock, group, {}, names_->attempt});
   waiting_ = sends.size();
   return sends.empty() ? decide() : sends;
+}
+
+TransactionSend TransactionAttempt::claim() const {
+  return {.phase = TransactionPhase::kClaim,
+          .locks = {token_->place},
+          .attempt = names_->attempt,
+          .repeated = repeats_claim_,
+          .claim = token_->revoked,
+          .digest = token_->digest,
+          .newest_table = std::ranges::max(items_, {}, &LockName::table_id).table_id};
 }
 
 void TransactionAttempt::take_claim(StepNote note) {
@@ -138,7 +150,7 @@ void TransactionAttempt::take_claim(StepNote note) {
     return;
   }
   token_->claim = note.decided;
-  token_->is_shared = !note.locks.empty();
+  token_->is_shared = note.earlier.has_value();
 }
 
 void TransactionAttempt::take_parts(uint32_t group, api::BatchAnswer answer) {
@@ -162,7 +174,7 @@ TransactionAttempt::Sends TransactionAttempt::on_reply(const TransactionSend& se
         take_parts(sent.group, std::move(reply->answer));
       } else {
         moved_ |= reply.error().code == ErrorCode::kNotLeading;
-        error_ = reply.error();
+        (sent.phase == TransactionPhase::kClaim ? claim_error_ : error_) = reply.error();
         for (const uint32_t part : groups_[sent.group]) {
           if (!is_home) doubtful_.push_back(items_[part]);
         }
@@ -209,32 +221,51 @@ TransactionAttempt::Sends TransactionAttempt::prepared() {
       home_.state == StepState::kGivenUp)
     return by_record(std::move(home_));
   if (holder_.state == StepState::kSuperseded) return by_record(holder_);
-  if (holder_.state == StepState::kRefused && !holder_.locks.empty()) return revoke();
+  if (holder_.earlier) return revoke(*holder_.earlier);
   if (moved_) return cancel(TransactionEnd::kAgain);
+  if (claim_error_) return after_failed_claim();
   if (!error_) return refused_ ? refused(false) : decide();
   then_ = TransactionEnd::kFailed;
   return must_revoke() && error_->code != ErrorCode::kInternalServerError ? give_up() : cancel(then_);
 }
 
-// A request with another home has the token.
-TransactionAttempt::Sends TransactionAttempt::revoke() {
-  const LockName& home = holder_.locks.front();
-  if (home.table_id < token_->oldest_table) return revoked(StepNote{.state = StepState::kGivenUp});
-  state_ = State::kRevoking;
-  Sends sends;
-  sends.push_back({TransactionPhase::kGiveUp, 0, {home}, names_->attempt, {}, false, home.at});
-  return sends;
+// The home may know the request as done. If not, and if the partitions accept it, the claim may use a full disk's reserve: the
+// transaction may be one that frees space.
+TransactionAttempt::Sends TransactionAttempt::after_failed_claim() {
+  waiting_ = 1;
+  if (!std::exchange(is_judged_, true)) return {{TransactionPhase::kJudge, 0, {}, names_->attempt}};
+  api::Error error = std::move(*std::exchange(claim_error_, std::nullopt));
+  if (error_ || refused_ || error.code != ErrorCode::kServiceUnavailable || repeats_claim_) return fail(std::move(error));
+  repeats_claim_ = true;
+  return {claim()};
 }
 
-TransactionAttempt::Sends TransactionAttempt::revoked(const api::Result<StepNote>& note) {
-  const model::Stamp claim = holder_.locks.front().at;
+// A request with another home has the token.
+TransactionAttempt::Sends TransactionAttempt::revoke(TokenClaim held) {
+  revoking_ = std::move(held);
+  // Nothing is left of a transaction whose tables have all been replaced, so the same request may run in the new ones.
+  const model::TableId oldest_table =
+      revoking_.digest == token_->digest ? std::ranges::min(items_, {}, &LockName::table_id).table_id : token_->oldest_table;
+  if (revoking_.newest_table < oldest_table) return revoked(StepNote{.state = StepState::kGivenUp});
+  state_ = State::kRevoking;
+  return {{TransactionPhase::kGiveUp, 0, {revoking_.home}, names_->attempt, {}, false, revoking_.home.at}};
+}
+
+TransactionAttempt::Sends TransactionAttempt::revoked(api::Result<StepNote> note) {
+  const model::Stamp stamp = revoking_.home.at;
   if (!note.ok() && note.error().code != ErrorCode::kResourceNotFound) return fail(api::transaction_in_progress().error);
   // A table that is gone may have decided the transaction, whose other tables still have its changes.
   const bool is_used =
-      note.ok() ? note->state == StepState::kDecided : names_->begun.micros < claim.micros + kTransactionRecordMicros;
-  if (is_used) return fail(api::idempotent_parameter_mismatch().error);
-  token_->revoked = claim;
-  return cancel(TransactionEnd::kAgain);
+      note.ok() ? note->state == StepState::kDecided : names_->begun.micros < stamp.micros + kTransactionRecordMicros;
+  if (!is_used) {
+    token_->revoked = stamp;
+    return cancel(TransactionEnd::kAgain);
+  }
+  if (revoking_.digest != token_->digest) return fail(api::idempotent_parameter_mismatch().error);
+  if (note.ok()) return by_record(std::move(*note));
+  return fail(api::internal_error("The table of the first action was deleted after an earlier request with this token, so the "
+                                  "outcome of that request is unknown. Check the items of the other tables")
+                  .error);
 }
 
 // A client that is told that nothing was done takes that for its earlier requests with the token too.

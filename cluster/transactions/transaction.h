@@ -33,13 +33,17 @@ struct TransactionSend {
   TransactionId attempt{};      // whose locks and record
   model::Stamp decided = {};    // kCommit: the stamp of the decision
   bool repeated = false;        // kDecide: a refusal gives up the whole call. kGiveUp: so does this
-  model::Stamp claim = {};      // as in api::TransactionStepRequest
+  // As in api::TransactionStepRequest, like `repeated` of a kClaim.
+  model::Stamp claim = {};
+  TransactionId digest{};
+  model::TableId newest_table = {};
 };
 
 // What a request knows about its token (token_claims.h). Each attempt passes it on to the next.
 struct RequestToken {
   LockName place;                    // in the table of tokens
-  model::TableId oldest_table = {};  // a reset has freed the tokens of homes in tables with lower ids
+  TransactionId digest{};            // of the request
+  model::TableId oldest_table = {};  // a reset has freed the tokens of transactions whose tables all have lower ids
   model::Stamp claim = {};           // 0: the request has none yet
   model::Stamp revoked = {};         // another home's claim, which the next attempt replaces
   bool is_shared = false;            // an earlier request with the same home has claimed it, and may still be under way
@@ -99,10 +103,12 @@ class TransactionAttempt {
   using Sends = std::vector<TransactionSend>;
 
   void take_parts(uint32_t group, api::BatchAnswer answer);
+  TransactionSend claim() const;
   void take_claim(StepNote note);
   Sends prepared();
-  Sends revoke();
-  Sends revoked(const api::Result<StepNote>& note);
+  Sends after_failed_claim();
+  Sends revoke(TokenClaim held);
+  Sends revoked(api::Result<StepNote> note);
   Sends refused(bool has_given_up_call);
   Sends decide();
   Sends decided(api::Result<api::BatchAnswer> answer, const StepNote& note);
@@ -128,6 +134,10 @@ class TransactionAttempt {
   size_t waiting_ = 0;  // answers, while preparing
   StepNote home_;       // what the home said while preparing
   StepNote holder_;     // what the table of tokens said, unless it has granted the claim
+  TokenClaim revoking_;
+  std::optional<api::Error> claim_error_;
+  bool is_judged_ = false;  // kJudge has been sent
+  bool repeats_claim_ = false;
   std::optional<api::Error> error_;
   bool refused_ = false;
   bool is_last_ = false;                           // no earlier request with the token can be decided any more

@@ -63,6 +63,22 @@ size_t size_of_locks(const std::vector<LockName>& locks) {
   return bytes;
 }
 
+size_t size_of_claim(const std::optional<TokenClaim>& claim) {
+  return claim ? 128 + claim->home.table.size() + claim->home.key.size() : 0;
+}
+
+void write_token_claim(schemas::TokenClaim::Builder out, const TokenClaim& claim) {
+  write_lock_name(out.initHome(), claim.home);
+  out.setBegun(claim.begun.micros);
+  out.setDigest(data_of_id(claim.digest));
+  out.setNewestTable(claim.newest_table.value);
+}
+
+bool read_token_claim(schemas::TokenClaim::Reader in, TokenClaim& claim) {
+  claim = {read_lock_name(in.getHome()), {in.getBegun()}, {}, model::TableId(in.getNewestTable())};
+  return read_transaction_id(in.getDigest(), claim.digest);
+}
+
 struct Unreadable {};
 
 }  // namespace
@@ -120,8 +136,8 @@ std::string transaction_record_key(std::string_view home_key, const TransactionI
 }
 
 std::string encode_transaction_record(std::string_view key, const TransactionRecord& record) {
-  const size_t claim_bytes = record.claim ? 96 + record.claim->home.table.size() + record.claim->home.key.size() : 0;
-  capnp::MallocMessageBuilder message(words_for(size_of_locks(record.locks) + 24 * record.given_up.size() + claim_bytes));
+  capnp::MallocMessageBuilder message(
+      words_for(size_of_locks(record.locks) + 24 * record.given_up.size() + size_of_claim(record.claim)));
   auto out = message.initRoot<schemas::TransactionRecord>();
   out.setChanged(record.changed.micros);
   if (record.decided) out.setDecided(data_of_id(*record.decided));
@@ -132,11 +148,7 @@ std::string encode_transaction_record(std::string_view key, const TransactionRec
     for (uint i = 0; i < given_up.size(); ++i) given_up.set(i, data_of_id(record.given_up[i]));
   }
   out.setRevoked(record.revoked.micros);
-  if (record.claim) {
-    auto claim = out.initClaim();
-    write_lock_name(claim.initHome(), record.claim->home);
-    claim.setBegun(record.claim->begun.micros);
-  }
+  if (record.claim) write_token_claim(out.initClaim(), *record.claim);
   return sealed(key, flatten(message));
 }
 
@@ -156,7 +168,7 @@ std::optional<TransactionRecord> decode_transaction_record(std::string_view key,
           if (!read_transaction_id(id, record.given_up.emplace_back())) return model::Failure(Unreadable{});
         }
         record.revoked = {in.getRevoked()};
-        if (in.hasClaim()) record.claim = {read_lock_name(in.getClaim().getHome()), {in.getClaim().getBegun()}};
+        if (in.hasClaim() && !read_token_claim(in.getClaim(), record.claim.emplace())) return model::Failure(Unreadable{});
         return record;
       });
   if (!record.ok()) return std::nullopt;
@@ -164,11 +176,13 @@ std::optional<TransactionRecord> decode_transaction_record(std::string_view key,
 }
 
 std::string encode_step_note(const StepNote& note) {
-  capnp::MallocMessageBuilder message(words_for(size_of_locks(note.locks) + 16 * note.marks.size()));
+  capnp::MallocMessageBuilder message(
+      words_for(size_of_locks(note.locks) + 16 * note.marks.size() + size_of_claim(note.earlier)));
   auto out = message.initRoot<schemas::StepNote>();
   out.setState(static_cast<uint8_t>(note.state));
   out.setAttempt(data_of_id(note.attempt));
   out.setDecided(note.decided.micros);
+  if (note.earlier) write_token_claim(out.initEarlier(), *note.earlier);
   if (!note.locks.empty()) write_locks(out.initLocks(static_cast<uint>(note.locks.size())), note.locks);
   if (!note.marks.empty()) {
     auto marks = out.initMarks(static_cast<uint>(note.marks.size()));
@@ -189,6 +203,7 @@ std::optional<StepNote> decode_step_note(std::string_view bytes) {
     if (!read_transaction_id(in.getAttempt(), note.attempt)) return model::Failure(Unreadable{});
     note.locks = read_locks(in.getLocks());
     note.decided = {in.getDecided()};
+    if (in.hasEarlier() && !read_token_claim(in.getEarlier(), note.earlier.emplace())) return model::Failure(Unreadable{});
     for (auto mark : in.getMarks()) note.marks.push_back({mark.getIndex(), mark.getOrdinal(), mark.getThere()});
     return note;
   });

@@ -49,6 +49,8 @@ std::optional<Lock> decode_lock(std::string_view key, std::string_view value);
 struct TokenClaim {
   LockName home;       // its first item; `at` is the stamp of the entry that made the claim, and names it
   model::Stamp begun;  // as TransactionNames::begun
+  TransactionId digest{};
+  model::TableId newest_table = {};  // the highest id of its tables
 };
 
 struct TransactionRecord {
@@ -87,9 +89,10 @@ struct ReadMark {
 struct StepNote {
   StepState state = StepState::kDone;
   TransactionId attempt{};
-  std::vector<LockName> locks = {};  // kLock: one a part. kDecided: what may not be committed yet. kClaim: the earlier claim
+  std::vector<LockName> locks = {};  // kLock: one a part. kDecided: what may not be committed yet
   std::vector<ReadMark> marks = {};  // of reads, one a part
   model::Stamp decided = {};  // of kDecide that is done, and with kDecided: the stamp of the decision. kClaim: of the claim
+  std::optional<TokenClaim> earlier = {};  // kClaim: the claim that was there, unless that is revoked
 };
 std::string encode_step_note(const StepNote& note);
 std::optional<StepNote> decode_step_note(std::string_view bytes);

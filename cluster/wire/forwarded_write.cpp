@@ -108,6 +108,7 @@ void write_forwarded_step(const api::TransactionStepRequest& step, const raft::R
   out.setRepeated(step.repeated);
   out.setHandlesConflicts(step.handles_conflicts);
   out.setClaim(step.claim.micros);
+  out.setNewestTable(step.newest_table.value);
   out.setVoucherReplica(voucher.replica.value);
   out.setVoucherTerm(voucher.term);
   auto locks = out.initLocks(static_cast<uint>(step.locks.size()));
@@ -302,6 +303,7 @@ std::shared_ptr<api::Request> read_forwarded_step(WireStep::Reader in, std::stri
   step->repeated = in.getRepeated();
   step->handles_conflicts = in.getHandlesConflicts();
   step->claim = {in.getClaim()};
+  step->newest_table = model::TableId(in.getNewestTable());
   sent.parts.resize(step->parts.size());
   std::iota(sent.parts.begin(), sent.parts.end(), 0);
   return step;

@@ -89,6 +89,35 @@ def test_a_reset_frees_tokens_on_all_nodes_and_a_deleted_table_does_not(own_clus
         assert pay(client, tables.create(client), "order") == "done"
 
 
+def test_the_same_request_runs_again_only_once_all_its_tables_were_replaced(own_server, tmp_path):
+    client = own_server(data_dir=tmp_path / "data", args=["--dev"]).client()
+    home, other = tables.create(client), tables.create(client)
+    add = {"Key": {"pk": {"S": "count"}}, "UpdateExpression": "ADD n :one", "ExpressionAttributeValues": {":one": {"N": "1"}}}
+
+    def send():
+        actions = [{"Update": {"TableName": table, **add}} for table in (home, other)]
+        client.transact_write_items(TransactItems=actions, ClientRequestToken="order")
+
+    def replace(table):
+        client.delete_table(TableName=table)
+        client.get_waiter("table_not_exists").wait(TableName=table, WaiterConfig={"Delay": 0.05, "MaxAttempts": 200})
+        tables.create(client, name=table)
+
+    def counts():
+        return [[item["n"]["N"] for item in tables.scan_all(client, table)] for table in (home, other)]
+
+    send()
+    replace(home)
+    assert pay(client, other, "order") == MISMATCH
+    with pytest.raises(ClientError, match="outcome of that request is unknown"):
+        send()
+    assert counts() == [[], ["1"]]
+    replace(other)
+    send()
+    send()
+    assert counts() == [["1"], ["1"]]
+
+
 def check_upgrade(cluster, upgrade):
     table = tables.create(cluster.client(1))
     upgrade()

@@ -47,6 +47,7 @@ class TokenRules : public testing::Test {
     call.names.home_table = "Tab";
     call.names.home_key = key_of(item);
     call.names.home_id = model::TableId(7);
+    call.token.digest.fill(static_cast<uint8_t>(item.front()));
     call.token.place = {"Tab", token_key(call.names.transaction)};
     begin_attempt(call);
     return call;
@@ -63,7 +64,7 @@ class TokenRules : public testing::Test {
 
   Token submit(const Call& call) {
     const TransactionSend& send = call.sends.front();
-    const bool decides = send.phase == Phase::kDecide;
+    const bool decides = send.phase == Phase::kDecide || send.phase == Phase::kJudge;
     const auto names = names_of_send(send, call.names);
     const auto step = decides ? step_of_actions(send, names, call.parts, {0}) : step_of_items(send, names, send.locks);
     return partition_.submit({0, step_action(step, rows_of_step(*step, {decides ? key_of(call.item) : send.locks.at(0).key}))});
@@ -181,6 +182,8 @@ TEST_F(TokenRules, ARetryThatIsRefusedForTheMomentLearnsOfTheFirstRequest) {
 TEST_F(TokenRules, ATemporaryErrorIsConclusiveOnlyAfterTheClaim) {
   Call unclaimed = request("a");
   respond(unclaimed, api::service_unavailable("busy", 0));
+  step(unclaimed);
+  respond(unclaimed, api::service_unavailable("busy", 0));
   EXPECT_EQ(finish(unclaimed), "ServiceUnavailable?");
   for (int i = 0; i < 2; ++i) {
     Call claimed = request("a");
@@ -189,6 +192,25 @@ TEST_F(TokenRules, ATemporaryErrorIsConclusiveOnlyAfterTheClaim) {
     EXPECT_EQ(finish(claimed), "ServiceUnavailable");
   }
   EXPECT_EQ(run("a"), "done");
+}
+
+TEST_F(TokenRules, ARefusedClaimIsRepeatedOnlyForATransactionThatItsHomeAccepts) {
+  const auto on_full_disk = [this](const std::string& item, std::string_view condition = {}) {
+    Call call = request(item, condition);
+    respond(call, api::service_unavailable("full", 0));
+    step(call);
+    return call;
+  };
+  write("PutItem", put("b", "there"));
+  Call refused = on_full_disk("b", kIfAbsent);
+  EXPECT_TRUE(refused.sends.empty());
+  EXPECT_EQ(finish(refused), "ServiceUnavailable?");
+  Call accepted = on_full_disk("a");
+  EXPECT_TRUE(accepted.sends.at(0).repeated);
+  EXPECT_EQ(finish(accepted), "done");
+  Call repetition = on_full_disk("a");
+  EXPECT_TRUE(repetition.sends.empty());
+  EXPECT_EQ(finish(repetition), "done");
 }
 
 TEST_F(TokenRules, AHomeThatIsGoneKeepsItsTokenForTenMinutesUnlessItWasReset) {

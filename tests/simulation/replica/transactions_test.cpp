@@ -388,7 +388,7 @@ class World {
       if (!by_token_.empty() && chance(0.3)) client->transaction = last_token_;
       last_token_ = client->transaction;
       client->digest = client->call;
-      client->token = {{table_name(kTokens), token_key(client->transaction)}};
+      client->token = {{table_name(kTokens), token_key(client->transaction)}, client->digest};
       by_token_[client->transaction].push_back(client->seen);
     }
     attempt(client);

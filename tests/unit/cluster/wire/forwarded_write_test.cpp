@@ -180,11 +180,13 @@ TEST(ForwardedWrite, CarriesTheAttemptAndTheClaimUnlessAnOlderNodeSentIt) {
   WriteToSend sent = decision_to_send();
   auto step = std::make_shared<api::TransactionStepRequest>(static_cast<const api::TransactionStepRequest&>(*sent.request));
   step->claim = {5};
+  step->newest_table = model::TableId(6);
   sent.request = step;
   sent.forward.attempt = 3;
   const auto received = decode_aligned_write(*sent.encoded());
   EXPECT_EQ(received->forward.attempt, 3);
   EXPECT_EQ(static_cast<const api::TransactionStepRequest&>(*received->request).claim, step->claim);
+  EXPECT_EQ(static_cast<const api::TransactionStepRequest&>(*received->request).newest_table, step->newest_table);
   const auto older = decode_aligned_write(read_golden("forwarded_write_before_claims"));
   ASSERT_TRUE(older.ok());
   EXPECT_EQ(encode_forwarded_write(older->forward, *older->request), decision_to_send().encoded());
