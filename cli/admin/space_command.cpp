@@ -55,7 +55,7 @@ int run_space(const SpaceCommand& command) {
     error = response ? admin_refusal(port, request, *response) : response.error();
     const bool may_lack_room = discards && response && response->status >= 500;
     if (may_lack_room) error += ". If the disks of several nodes have no free byte, run this command on each of those nodes";
-    if (response && response->status != 503 && !may_lack_room) break;
+    if (response && response->status != 503 && !discards) break;
   }
   return exit_code ? *exit_code : print_error("space: " + error);
 }
