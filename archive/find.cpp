@@ -99,10 +99,10 @@ Result<Sources> list_sources(const ObjectStore& store, std::vector<std::string>&
     const uint64_t owner = backup->entry.owner;
     sources.push_back({listed.id, base.table, base.time, base.time, base.table.uuid + (owner == 0 ? "" : padded_digits(owner))});
     sources.back().owner = owner;
+    // Group 0's stamps never go back, so this is after the table's earlier backups even if the clock was set back since.
+    sources.back().latest = std::max(base.time, backup->entry.created);
     if (backup->entry.expires == model::Stamp{}) continue;
     sources.back().table_ended = backup->entry.created;
-    // Group 0's stamps never go back, so this is after the table's other backups even if the clock was set back since.
-    sources.back().latest = std::max(base.time, backup->entry.created);
     deleted[base.table.uuid] = std::max(deleted[base.table.uuid], sources.back().latest);
   }
   // A table lives on after its last backup if the data folder was put back.

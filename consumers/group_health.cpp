@@ -46,6 +46,8 @@ std::string iterator_at(ClusterApi& client, const ListedShard& shard, const std:
   };
   auto answer = ask(true);
   if (!answer.ok() && answer.error().type == "TrimmedDataAccessException") answer = ask(false);
+  // The start is in the future, as after the clock was set back. If that is not the cause, the next question is refused too.
+  if (!answer.ok() && place.empty() && answer.error().type == "ValidationException" && ask(false).ok()) return {};
   if (!answer.ok()) {
     note_unreadable(answer.error(), health);
     return {};

@@ -7,9 +7,12 @@
 #include "api/operations/streams/get_records.h"
 #include "api/operations/streams/get_shard_iterator.h"
 #include "consumers/nested_object.h"
+#include "model/clock_runs.h"
 
 namespace stator::consumers {
 namespace {
+
+constexpr double kClockJumpSeconds = model::kClockJumpMicros / 1e6;
 
 bool is_trimmed(const ServiceError& error) { return error.type == "TrimmedDataAccessException"; }
 
@@ -55,13 +58,13 @@ ShardReader::ShardReader(ClusterApi& client, Options options)
                     ? options_.lease.iterator
                     : stored_iterator(options_.lease, options_.shard)) {}
 
-ShardReader::Iterator ShardReader::get_iterator(std::string_view type, bool* complete) {
+ShardReader::Iterator ShardReader::get_iterator(std::string_view type, bool* complete, double earlier) {
   std::string body;
   api::json::Writer out(body);
   out.begin_object().key("StreamArn").string(options_.shard.stream).key("ShardId").string(options_.shard.id);
   out.key("ShardIteratorType").string(type);
   if (type == "AFTER_SEQUENCE_NUMBER") out.key("SequenceNumber").string(last_);
-  if (type == "AT_TIMESTAMP") out.key("Timestamp").raw(std::to_string(owed_since()));
+  if (type == "AT_TIMESTAMP") out.key("Timestamp").raw(std::to_string(owed_since() - earlier));
   if (complete != nullptr) out.key(api::kCompleteMember).boolean(true);
   out.end_object();
   auto answer = client_.call("GetShardIterator", body);
@@ -86,6 +89,13 @@ ShardReader::Iterator ShardReader::first_iterator() {
   // In this order, what is trimmed between the two calls is noticed too.
   bool complete = false;
   Iterator timed = start.time > 0 ? get_iterator("AT_TIMESTAMP", &complete) : Iterator(std::string());
+  const auto is_refused = [](const Iterator& one) { return !one.ok() && one.error().type == "ValidationException"; };
+  // The server takes a start that was not in the future for one that is, so a clock was set back. Records that the group is owed
+  // may then have any earlier time. The first question rules out a mere difference between the nodes' clocks.
+  if (is_refused(timed) && start.time <= start.created + kClockJumpSeconds) {
+    timed = get_iterator("AT_TIMESTAMP", nullptr, kClockJumpSeconds);
+    if (is_refused(timed)) timed = get_iterator("TRIM_HORIZON");
+  }
   if (!timed.ok() || complete) return timed;
   Iterator oldest = get_iterator("TRIM_HORIZON");
   if (!oldest.ok()) return oldest;
@@ -98,7 +108,7 @@ ShardReader::Iterator ShardReader::first_iterator() {
     if (missed || !trimmed || options_.lease.generation.empty()) return oldest;
     // A rewind may be long before the first member starts. If the server takes its time for the future, it was just now.
     timed = get_iterator("AT_TIMESTAMP", &complete);
-    if (complete || (!timed.ok() && timed.error().type == "ValidationException")) return oldest;
+    if (complete || is_refused(timed)) return oldest;
     if (!timed.ok()) return timed;
   }
   const bool owed = shard.ended == 0 || shard.ended > owed_since();

@@ -58,7 +58,8 @@ class ShardReader {
   using Iterator = model::Result<std::string, ServiceError>;
 
   // `complete`: set to whether the server confirms that no record from the group's start time on is trimmed.
-  Iterator get_iterator(std::string_view type, bool* complete = nullptr);
+  // `earlier`: seconds by which AT_TIMESTAMP precedes that time.
+  Iterator get_iterator(std::string_view type, bool* complete = nullptr, double earlier = 0);
   double owed_since() const { return options_.start.time > 0 ? options_.start.time : options_.start.created; }
   Iterator first_iterator();
   Iterator resume();

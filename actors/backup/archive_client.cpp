@@ -5,6 +5,8 @@
 #include <optional>
 
 #include "api/json_fields.h"
+#include "model/key.h"
+#include "os/random.h"
 
 namespace stator::actors {
 namespace {
@@ -30,11 +32,10 @@ ArchiveFailure archive_failure(const api::Error& error) {
   return ArchiveFailure(ArchiveError{error.message, error.code == api::ErrorCode::kTrimmedDataAccess});
 }
 
-api::Result<api::Answer> ArchiveClient::ask_once(const api::TypedCall& call) {
+api::Result<api::Answer> ArchiveClient::await_response(const std::function<void(NodeContext::Deadline, net::Done)>& send) {
   // The call may end after this thread has stopped waiting.
   const auto waiting = std::make_shared<os::OnceValue<api::Result<api::Answer>>>();
-  node().call(call, Clock::now() + kArchiveCallTimeout,
-              [waiting](api::Result<api::Answer> result) { waiting->set(std::move(result)); });
+  send(Clock::now() + kArchiveCallTimeout, [waiting](api::Result<api::Answer> result) { waiting->set(std::move(result)); });
   while (waiting->wait_for(kAskPause) == nullptr) {
     if (stopping()) return api::service_unavailable("The node is stopping", 0);
   }
@@ -51,7 +52,8 @@ api::Result<std::string> ArchiveClient::ask(const api::TypedCall& call) {
 api::Result<api::Answer> ArchiveClient::ask_with_retries(const api::TypedCall& call) {
   const Clock::time_point begun = Clock::now();
   while (true) {
-    auto answer = ask_once(call);
+    auto answer =
+        await_response([&](NodeContext::Deadline deadline, net::Done done) { node().call(call, deadline, std::move(done)); });
     if (answer.ok()) return answer;
     // What is not found may be known in a moment: a partition that was split off.
     const bool unknown = answer.error().code == api::ErrorCode::kResourceNotFound;
@@ -68,6 +70,25 @@ api::Result<api::ArchivePage> ArchiveClient::read(const api::TypedCall& call) {
   auto page = api::read_archive_page(*answer);
   if (!page) return api::internal_error("A partition's answer for the archive makes no sense");
   return std::move(*page);
+}
+
+// With two steps of a transaction that has no items. A commit moves the leader's clock past its decision, and giving up is
+// logged.
+api::Result<void> ArchiveClient::raise_stamps(const model::Table& table, const cluster::Partition& partition,
+                                              model::Stamp stamp) {
+  auto names = std::make_shared<api::TransactionNames>();
+  names->transaction = names->call = names->attempt = os::random<api::TransactionId>();
+  names->begun = names->decided = stamp;
+  names->home_table = table.name;
+  names->home_id = table.id;
+  names->home_key = partition.range.from;
+  names->home_key.resize(std::max(names->home_key.size(), model::kHashSize + 1));  // as long as an item's key
+  for (const auto phase : {api::TransactionPhase::kCommit, api::TransactionPhase::kGiveUp}) {
+    auto response = await_response(
+        [&](NodeContext::Deadline deadline, net::Done done) { services_.step_at_home(phase, names, deadline, std::move(done)); });
+    if (!response.ok()) return api::Failure(std::move(response.error()));
+  }
+  return {};
 }
 
 ArchiveResult<std::string> ArchiveClient::report(const api::ArchiveNews& news) {

@@ -14,6 +14,7 @@
 #include "actors/runtime/node_context.h"
 #include "api/internal/archive_read.h"
 #include "api/internal/archive_report.h"
+#include "api/internal/transaction_step.h"
 #include "api/operation.h"
 #include "archive/archive_store.h"
 #include "archive/buckets.h"
@@ -53,6 +54,9 @@ struct ArchiveServices {
   uint64_t clock_margin_micros = 0;
   std::chrono::seconds interval{60};  // between two visits of a table with recovery to a point in time
   std::function<std::vector<model::TimeSpan>()> clock_runs;
+  // Takes a step of a transaction to the partition of its home.
+  std::function<void(api::TransactionPhase, std::shared_ptr<const api::TransactionNames>, NodeContext::Deadline, net::Done)>
+      step_at_home;
   JobLeases* leases = nullptr;
   std::function<bool()> can_keep_jobs;  // of tables that another node leads
   std::function<void(const JobLeases::Names&)> announce_leases;
@@ -90,6 +94,8 @@ class ArchiveClient {
   api::Result<std::string> ask(const api::TypedCall& call);
   api::Result<api::ArchivePage> read(const api::TypedCall& call);
   ArchiveResult<std::string> report(const api::ArchiveNews& news);
+  // Makes the partition log an entry with a timestamp above `stamp`, unless its leader changes meanwhile.
+  api::Result<void> raise_stamps(const model::Table& table, const cluster::Partition& partition, model::Stamp stamp);
   struct ClaimAnswer {
     api::ClaimVerdict verdict = api::ClaimVerdict::kNotUnderstood;
     uint64_t owner = 0;  // of the archive, as the next
@@ -131,7 +137,7 @@ class ArchiveClient {
 
  private:
   os::Pacer pacer() const { return {services_.background.get(), os::BackgroundClass::kJob}; }
-  api::Result<api::Answer> ask_once(const api::TypedCall& call);
+  api::Result<api::Answer> await_response(const std::function<void(NodeContext::Deadline, net::Done)>& send);
   api::Result<api::Answer> ask_with_retries(const api::TypedCall& call);
 
   const ArchiveServices services_;

@@ -8,6 +8,7 @@
 #include "actors/backup/job_errors.h"
 #include "actors/runtime/clock.h"
 #include "archive/backup_attempts.h"
+#include "model/future_stamp.h"
 
 namespace stator::actors {
 namespace {
@@ -46,8 +47,12 @@ ArchiveResult<void> discard_attempt(ArchiveClient& client, const api::BackupReco
 // The moment of the request, unless the items show a later write. Clients are told milliseconds, so that is rounded up to one.
 // The last backup of a deleted table is later than its timelines, which tells `stator restore` that the table is gone.
 model::Stamp backup_moment(const api::BackupRecord& backup, model::Stamp written) {
-  if (backup.system()) return std::max(written, model::Stamp{wall_clock_micros()});
-  return written <= backup.created ? backup.created : model::Stamp{(written.micros + 999) / 1000 * 1000};
+  const model::Stamp now{wall_clock_micros()};
+  if (backup.system()) return std::max(written, now);
+  // Group 0's timestamps stay ahead once a clock was, and need not drag the table's along.
+  const bool is_ahead = model::is_future(backup.created, now);
+  if (!is_ahead && written <= backup.created) return backup.created;
+  return model::Stamp{(std::max(written, is_ahead ? now : written).micros + 999) / 1000 * 1000};
 }
 
 // Continues the earlier attempt's copy, or begins one. The result is that of `attempt`.

@@ -10,6 +10,7 @@
 #include "actors/backup/backup_maker.h"
 #include "actors/backup/bulk_putter.h"
 #include "actors/backup/recovery_archiver.h"
+#include "actors/backup/restore_place.h"
 #include "actors/backup/table_exporter.h"
 #include "actors/backup/table_importer.h"
 #include "actors/backup/table_restorer.h"
@@ -220,7 +221,8 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
   const auto read = holds_.reads_timeline(uuid, recovery->current().since);
   // Until the table can be restored at all, and while a restore or an export waits for it, visits follow each other at once.
   if (recovery->latest == model::Stamp{} || (read && read->to > recovery->latest)) jobs_.hurry(name, now_);
-  if (was_just_set_back(client_.services().clock_runs())) jobs_.hurry(name, now_);
+  const archive::OwnClock clock = client_.services().clock();
+  if (was_just_set_back(clock.runs) || (read && clock.is_future(read->to))) jobs_.hurry(name, now_);
   const bool flushes = is_flush_pending(client_.services(), *recovery, archive_.flush);
   // An idle table's mark follows each claim. Readers get a new progress instead, since earlier versions do not know the mark.
   const model::Stamp idle_at = jobs_.idle_at_claim(name);
@@ -288,7 +290,8 @@ void BackupPlanner::plan_export(const cluster::ClusterState& state, const api::E
     job.work = [this, id = record.id, gone](ArchiveJobMemory&, uint32_t) { return end_export(client_, id, 0, gone); };
     return jobs_.want(std::move(job));
   }
-  if (recovery->awaits(record.time) || !owns(state, table, "export/" + record.id)) return;
+  const bool finds_own_moment = wants_latest(record) && client_.services().clock().is_future(record.time);
+  if ((recovery->awaits(record.time) && !finds_own_moment) || !owns(state, table, "export/" + record.id)) return;
   const model::PartitionId first = table != nullptr ? state.partitions_of(table->id).front()->id : model::PartitionId{};
   job.lane = ArchiveLane::kLong;
   job.work = with_archive(Access::kRead, [this, record, timeline, first](ArchiveJobMemory&, uint32_t failures) {
@@ -317,7 +320,8 @@ void BackupPlanner::plan_restore(const cluster::ClusterState& state, const model
   jobs_.keep(name);
   if (!owns(state, &table, name)) return;
   if (!restore.imports()) {
-    if (awaits_archive(state, restore)) return;
+    const bool finds_own_moment = wants_latest(table, restore) && client_.services().clock().is_future(restore.time);
+    if (awaits_archive(state, restore) && !finds_own_moment) return;
     job.work = [this, table](ArchiveJobMemory&, uint32_t failures) { return TableRestorer(client_, table, failures).run(); };
     if (!api::remote_restore(restore)) job.work = with_archive(Access::kRead, std::move(job.work));
   } else if (const std::string* document = state.documents.find({model::DocumentKind::kImport, restore.backup});

@@ -113,10 +113,8 @@ ArchiveResult<LogEnds> TableCopier::find_ends(model::Stamp until) {
         ends.closed = page->next == partition->range.to ? std::min(ends.closed, closed) : model::Stamp{};
         break;
       }
-      if (client_.services().clock().is_future(until)) {
-        return ArchiveFailure(
-            ArchiveError{"Its moment is " + archive::text_of(until) +
-                         " (UTC), because a clock was ahead. It completes when the clock has reached that time"});
+      if (page->stamp < until && client_.services().clock().is_future(until)) {
+        if (auto raised = client_.raise_stamps(table_, *partition, until); !raised) return archive_failure(raised.error());
       }
       if (!client_.wait(kPause)) return copier_stopped();
     }

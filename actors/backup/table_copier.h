@@ -49,7 +49,7 @@ class TableCopier {
   // What was written since the start, up to base.time, into base.changes.
   ArchiveResult<void> read_changes(TableCopy& copy);
 
-  // Waits in each partition until the moment `until` is over. Fails instead if that means waiting for the clock to catch up.
+  // Waits in each partition until the moment `until` is over. If a clock was set back since, it raises the timestamps instead.
   ArchiveResult<LogEnds> find_ends(model::Stamp until = {});
   // Reads what the partition wrote from entry `next` on, which moves beyond entry `last`. `take` gets the lines of whole entries,
   // and the last of those entries. A lasting error of the reading means that the log does not have them.

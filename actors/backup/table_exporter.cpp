@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/backup/job_errors.h"
+#include "actors/backup/restore_place.h"
 #include "actors/runtime/clock.h"
 #include "cluster/metadata/state_view.h"
 
@@ -68,6 +69,19 @@ bool TableExporter::is_superseded(uint32_t attempt) const {
   return !record || record->attempt > attempt;
 }
 
+archive::Result<archive::Snapshot> TableExporter::open(const archive::ObjectStore& store, model::Stamp time) {
+  if (wants_latest(record_)) {
+    // After a failure the usual way is tried, whose errors say more about the archive.
+    auto present = open_present(client_, store, record_.uuid, time);
+    if (present.ok() && *present) return std::move(**present);
+    if (!present.ok() && client_.services().clock().is_future(time))
+      return storage::Failure(storage::Error{storage::ErrorCode::kIo, present.error().text, {}});
+  }
+  const model::Stamp before{record_.incremental() ? record_.from.micros - 1 : time.micros};
+  return archive::open_recovery(store, archive::recovery_folder(record_.uuid, timeline_.since), time, before,
+                                client_.services().clock());
+}
+
 archive::Result<void> TableExporter::read(const archive::ObjectStore& store, archive::ExportFiles& files, model::Stamp time) {
   os::WorkUnits unpaid = 0;
   const auto wrote = [this, &unpaid](archive::Result<void> done, size_t bytes) -> archive::Result<void> {
@@ -77,11 +91,9 @@ archive::Result<void> TableExporter::read(const archive::ObjectStore& store, arc
     if (done && unpaid >= client_.piece() && !client_.pay(std::exchange(unpaid, 0))) return taken_over();
     return done;
   };
-  const std::string folder = archive::recovery_folder(record_.uuid, timeline_.since);
   archive::Scratch scratch = client_.services().scratch;
   scratch.folder += "/" + record_.id;
-  const model::Stamp before{record_.incremental() ? record_.from.micros - 1 : time.micros};
-  const auto snapshot = archive::open_recovery(store, folder, time, before, client_.services().clock());
+  const auto snapshot = open(store, time);
   if (!snapshot) return storage::Failure(snapshot.error());
   if (!record_.filter.empty()) {
     auto filter = api::ExportFilter::parse(record_.table, record_.filter);
@@ -136,7 +148,8 @@ ArchiveResult<void> TableExporter::run() {
   if (!attempt.ok()) return ArchiveFailure(attempt.error());
   if (*attempt == 0) return {};
   api::ExportOutcome outcome;
-  if (const auto moment = timeline_.moment_for(record_.time); !moment) {
+  const bool is_dated_ahead = wants_latest(record_) && record_.time > timeline_.latest;  // open_present() finds its moment
+  if (const auto moment = timeline_.moment_for(record_.time); !moment && !is_dated_ahead) {
     outcome.failure_code = "PointInTimeRecoveryUnavailable";
     outcome.failure_message = moment.error();
     return end_export(client_, record_.id, *attempt, outcome);

@@ -27,6 +27,7 @@ class TableExporter {
   bool is_superseded(uint32_t attempt) const;
   archive::Result<api::ExportOutcome> write(uint32_t attempt);
   archive::Result<api::ExportOutcome> write_files(archive::ExportFiles& files, model::Stamp time, uint32_t attempt);
+  archive::Result<archive::Snapshot> open(const archive::ObjectStore& store, model::Stamp time);
   archive::Result<void> read(const archive::ObjectStore& store, archive::ExportFiles& files, model::Stamp time);
 
   ArchiveClient& client_;

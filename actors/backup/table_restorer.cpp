@@ -39,6 +39,12 @@ uint64_t drop_loaded_objects(archive::Base& base, uint64_t items) {
   return dropped;
 }
 
+ArchiveResult<archive::Snapshot> open_located(const archive::ObjectStore& store, const ArchiveResult<RestorePlace>& place,
+                                              model::Stamp time, const std::optional<archive::OwnClock>& clock) {
+  if (!place.ok()) return ArchiveFailure(place.error());
+  return open_restore(store, *place, time, clock);
+}
+
 }  // namespace
 
 ArchiveResult<void> fail_restore(ArchiveClient& client, const model::Table& table, uint32_t attempt, const std::string& reason) {
@@ -50,17 +56,23 @@ ArchiveResult<void> fail_restore(ArchiveClient& client, const model::Table& tabl
 ArchiveResult<bool> TableRestorer::load(const model::Restore& restore) {
   const auto remote = api::remote_restore(restore);
   const ArchiveServices& services = client_.services();
-  if (!remote)
-    return load_from(client_.store(), locate_restore(*services.desired_state(), restore), restore.time, services.clock());
-  const RegionArchive store(client_, remote->region, api::restore_grant_name(table_.name, remote->restore));
-  return load_from(store, store.locate(), restore.time, std::nullopt);  // that region has judged by its own clock
+  if (remote) {
+    const RegionArchive store(client_, remote->region, api::restore_grant_name(table_.name, remote->restore));
+    return load_from(store,
+                     open_located(store, store.locate(), restore.time, std::nullopt));  // that region has judged by its own clock
+  }
+  const archive::ObjectStore& store = client_.store();
+  if (wants_latest(table_, restore)) {
+    auto present = open_present(client_, store, restore.uuid, restore.time);
+    if (!present.ok()) return ArchiveFailure(present.error());
+    if (std::optional<archive::Snapshot>& snapshot = *present) return load_from(store, std::move(*snapshot));
+  }
+  return load_from(store,
+                   open_located(store, locate_restore(*services.desired_state(), restore), restore.time, services.clock()));
 }
 
-ArchiveResult<bool> TableRestorer::load_from(const archive::ObjectStore& store, const ArchiveResult<RestorePlace>& place,
-                                             model::Stamp time, const std::optional<archive::OwnClock>& clock) {
-  if (!place.ok()) return ArchiveFailure(place.error());
-  // This comes first, so that an archive that cannot be reached leaves the table empty.
-  auto snapshot = open_restore(store, *place, time, clock);
+// The snapshot is opened first, so that an archive that cannot be reached leaves the table empty.
+ArchiveResult<bool> TableRestorer::load_from(const archive::ObjectStore& store, ArchiveResult<archive::Snapshot> snapshot) {
   if (!snapshot.ok()) return ArchiveFailure(snapshot.error());
   for (const auto* objects : {&snapshot->base.objects, &snapshot->changes}) {
     for (const archive::ObjectInfo& object : *objects) archived_bytes_ += object.bytes;

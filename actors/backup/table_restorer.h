@@ -21,8 +21,7 @@ class TableRestorer {
  private:
   // Returns false as TableFiller::begin() does.
   ArchiveResult<bool> load(const model::Restore& restore);
-  ArchiveResult<bool> load_from(const archive::ObjectStore& store, const ArchiveResult<RestorePlace>& place, model::Stamp time,
-                                const std::optional<archive::OwnClock>& clock);
+  ArchiveResult<bool> load_from(const archive::ObjectStore& store, ArchiveResult<archive::Snapshot> snapshot);
 
   ArchiveClient& client_;
   const model::Table table_;

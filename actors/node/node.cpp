@@ -215,6 +215,11 @@ void Node::start_actors(const NodeOptions& options) {
 
   ArchiveServices archive = archive_services(options, p.storage, p.context, p.metrics);
   archive.clock_runs = [&view = p.view] { return view.clock.runs(); };
+  archive.step_at_home = [&router = *p.router](api::TransactionPhase phase,
+                                               const std::shared_ptr<const api::TransactionNames>& names,
+                                               NodeContext::Deadline deadline, net::Done done) {
+    router.transactions().step(phase, names, {names->home()}, deadline, std::move(done));
+  };
   archive.leases = &p.job_leases;
   archive.can_keep_jobs = [&view = p.view] { return view.can_keep_jobs(); };
   archive.announce_leases = [&view = p.view](const JobLeases::Names& names) {

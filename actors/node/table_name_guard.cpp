@@ -5,6 +5,7 @@
 #include <chrono>
 #include <string>
 
+#include "api/clocked_request.h"
 #include "api/operation.h"
 #include "cluster/log/log_entry.h"
 
@@ -20,10 +21,15 @@ constexpr std::chrono::seconds kConnectedCheckGapMax{1};
 constexpr std::chrono::milliseconds kNameRefusalMargin{500};
 constexpr uint32_t kNameRetryAfterMs = 1'000;
 
-struct NameGuardedRequest : api::Request {
+struct NameGuardedRequest : api::ClockedRequest {
   api::RequestPtr inner;
   TableNameGuard* guard = nullptr;
   TableNameGuard::Clock::time_point deadline;
+
+  bool goes_by_clock() const override {
+    const auto* clocked = dynamic_cast<const api::ClockedRequest*>(inner.get());
+    return clocked != nullptr && clocked->goes_by_clock();
+  }
 };
 
 // The earlier ones were released before this one was created. Null: there is none.

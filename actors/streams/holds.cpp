@@ -3,10 +3,18 @@
 
 #include <algorithm>
 
+#include "actors/runtime/clock.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/export_record.h"
+#include "model/future_stamp.h"
 
 namespace stator::actors {
+namespace {
+
+// A time from before the clock was set back is no lower bound for the timestamps of later changes.
+model::Stamp unless_future(model::Stamp stamp) { return model::is_future(stamp, {wall_clock_micros()}) ? model::Stamp{} : stamp; }
+
+}  // namespace
 
 std::optional<api::RecoveryRecord> recovery_record_of(const cluster::ClusterState& state, const std::string& uuid) {
   const std::string* document = state.documents.find({model::DocumentKind::kRecovery, uuid});
@@ -24,7 +32,7 @@ Holds Holds::of(const cluster::ClusterState& state, const OpenRecords& open) {
     const auto recovery = api::decode_recovery(document);
     const model::Table* table = recovery && recovery->on() ? state.find(recovery->table) : nullptr;
     if (recovery && table != nullptr && table->uuid == uuid)
-      holds.hold_changes(table->id, std::max(recovery->latest, recovery->current().since));
+      holds.hold_changes(table->id, std::max(unless_future(recovery->latest), unless_future(recovery->current().since)));
     return true;
   });
   // This region is not told when another one's restore ends, so that holds its moment only until the archive has it.
@@ -33,7 +41,7 @@ Holds Holds::of(const cluster::ClusterState& state, const OpenRecords& open) {
   }
   for (const api::BackupRecord& backup : open.backups) {
     if (backup.status != api::BackupRecord::Status::kCreating) continue;
-    holds.hold_changes(backup.table.id, backup.created);
+    holds.hold_changes(backup.table.id, unless_future(backup.created));
     if (backup.system()) holds.last_backups_.insert(backup.table.uuid);
   }
   for (const api::ExportRecord& record : open.exports)

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "api/clocked_request.h"
 #include "api/operations/shared/record_operation.h"
 #include "api/typed_call.h"
 
@@ -20,7 +21,7 @@ struct ScalingStep {
 TypedCall scale_capacity_call(ScalingStep step);
 extern const RecordOperation kScaleCapacity;
 
-struct ScaleRequest : Request {
+struct ScaleRequest : ClockedRequest {
   ScalingStep step;
 };
 

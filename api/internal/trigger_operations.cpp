@@ -82,7 +82,10 @@ Evaluation evaluate_create_trigger(const TableView& tables, const Request& reque
                         [&](const std::string&, const std::string&) { return ++others < kTriggersMax; });
   if (others >= kTriggersMax)
     return limit_exceeded("There are " + std::to_string(kTriggersMax) + " triggers, and there can be no more: delete some").error;
-  trigger.created_micros = stamp.micros;
+  // Its group begins with the last stream that is not later, and the clock may have been set back since this one began. The
+  // microseconds tell it from an earlier trigger of the same name.
+  const model::Stamp stream = table->client_stream()->created;
+  trigger.created_micros = stamp >= stream ? stamp.micros : stream.micros + stamp.micros % 1'000;
   trigger.region = request.region == RequestContext().region ? std::string() : request.region;
   if (trigger.start_ms < 0) trigger.start_ms = static_cast<int64_t>(stamp.micros / 1'000);
   Effects effects;

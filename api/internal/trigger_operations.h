@@ -6,12 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "api/clocked_request.h"
 #include "api/internal/trigger.h"
 #include "api/operations/shared/record_operation.h"
 
 namespace stator::api {
 
-struct TriggerRequest : Request {
+struct TriggerRequest : ClockedRequest {
   Trigger trigger;  // DeleteTrigger: its name
   // ListTriggers: the tables whose triggers are shown with their commands and addresses. Nothing: all.
   std::optional<std::vector<std::string>> tables_with_targets;

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/clocked_request.h"
 #include "api/operations/shared/record_operation.h"
 #include "api/regions/definition.h"
 #include "api/typed_call.h"
@@ -112,8 +113,14 @@ StepAnswer decode_step_answer(const Result<Answer>& result);
 Evaluation evaluate_definition_step(const TableView& tables, const DefinitionStep& step, model::Stamp now);
 extern const RecordOperation kChangeDefinition;
 
-struct DefinitionStepRequest : Request {
+struct DefinitionStepRequest : ClockedRequest {
   DefinitionStep step;
+
+  // These steps make promises and judge their age.
+  bool goes_by_clock() const override {
+    using Kind = DefinitionStep::Kind;
+    return step.kind == Kind::kBegin || step.kind == Kind::kPromise || step.kind == Kind::kExpire;
+  }
 };
 
 TypedCall definition_step_call(DefinitionStep step);

@@ -6,6 +6,7 @@
 
 #include "api/regions/replica_damage.h"
 #include "api/regions/replicated_settings.h"
+#include "model/future_stamp.h"
 
 namespace stator::api {
 namespace {
@@ -81,7 +82,9 @@ bool StepEvaluation::is_reserved() const {
   return table_ == nullptr && promise_ && promise_->reserved && promise_->id == step_.id;
 }
 
-uint64_t StepEvaluation::promise_age() const { return now_.micros - std::min(now_.micros, promise_->since.micros); }
+uint64_t StepEvaluation::promise_age() const {
+  return model::is_future(promise_->since, now_) ? UINT64_MAX : now_.micros - std::min(now_.micros, promise_->since.micros);
+}
 
 // Capacities that were scaled before are in the new settings, so the regions' reports start over.
 void StepEvaluation::adopt(const Definition* previous, const Definition& next, model::Table& table) {

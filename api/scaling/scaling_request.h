@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/clocked_request.h"
 #include "api/error.h"
 #include "api/json.h"
 #include "api/operation.h"
@@ -27,7 +28,7 @@ inline constexpr Shape kScalingTags = map_of("TagMap", kScalingTagKey, kScalingT
 inline constexpr Shape kScalingToken = string_of("XmlString");
 
 // ServiceNamespace, ResourceId and ScalableDimension. `table_name` is the table's, for the policies of who asks.
-struct ScalingRequest : Request {
+struct ScalingRequest : ClockedRequest {
   std::string resource;
   std::string dimension;
   ScalingTags tags;  // of RegisterScalableTarget

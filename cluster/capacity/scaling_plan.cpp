@@ -5,15 +5,17 @@
 #include <cmath>
 
 #include "api/scaling/schedule.h"
+#include "model/future_stamp.h"
 
 namespace stator::cluster {
 namespace {
 
 constexpr uint64_t kMicrosASecond = 1'000'000;
 constexpr uint64_t kMicrosAMinute = 60 * kMicrosASecond;
+constexpr int64_t kResumedScheduleSeconds = 90;
 
 bool has_cooled(model::Stamp last, int64_t cooldown_s, model::Stamp now) {
-  return now.micros >= last.micros + static_cast<uint64_t>(cooldown_s) * kMicrosASecond;
+  return model::is_future(last, now) || now.micros >= last.micros + static_cast<uint64_t>(cooldown_s) * kMicrosASecond;
 }
 
 // Of which `units` are the target's percentage.
@@ -49,7 +51,10 @@ bool is_due(const api::ScheduledAction& action, model::Stamp now) {
   const auto schedule = api::Schedule::parse(action.schedule);
   const auto zone = action.zone.empty() ? api::TimeZone() : api::TimeZone::find(action.zone);
   if (!schedule || !zone || (action.end && now.seconds() > *action.end)) return false;
-  const int64_t first = std::max(action.ran.seconds() + 1, action.start.value_or(0));
+  // If the clock was set back since, a rate starts again at once. Other schedules go on from the last plan, a minute ago.
+  const int64_t resumed = action.schedule.starts_with("rate(") ? 0 : now.seconds() - kResumedScheduleSeconds;
+  const int64_t ran = model::is_future(action.ran, now) ? resumed : action.ran.seconds();
+  const int64_t first = std::max(ran + 1, action.start.value_or(0));
   return schedule->is_due(first - 1, now.seconds(), *zone);
 }
 
@@ -97,7 +102,8 @@ std::vector<api::ScalingStep> plan_scaling(const ClusterState& state, const Capa
     const model::GlobalIndex* index = table->find_secondary(capacity.index);
     std::vector<MinuteUse> minutes = ledger.minutes({table->id, index ? index->number : uint16_t{0}}, capacity.writes);
     // Before that nobody counted.
-    const model::Stamp since = std::max(target->created, table->created);
+    const auto unless_future = [now](model::Stamp stamp) { return model::is_future(stamp, now) ? model::Stamp{} : stamp; };
+    const model::Stamp since = std::max(unless_future(target->created), unless_future(table->created));
     const uint64_t known = now.micros > since.micros ? (now.micros - since.micros) / kMicrosAMinute : 0;
     if (minutes.size() > known) minutes.erase(minutes.begin(), minutes.end() - static_cast<std::ptrdiff_t>(known));
     if (auto wanted = wanted_capacity(*target, capacity.units(*throughput), minutes, now))

@@ -3,6 +3,7 @@
 #include "cluster/replica/replica.h"
 
 #include "api/internal/transaction_step.h"
+#include "cluster/replica/operation_time.h"
 #include "model/assert.h"
 
 namespace stator::cluster {
@@ -263,7 +264,7 @@ void Replica::evaluate(Command command, uint64_t now_micros) {
     lead_->body_stamp_fixed = false;
   }
   lead_->body_stamp_fixed = lead_->body_stamp_fixed || is_step(command);
-  api::Evaluation evaluation = machine_->evaluate(command, *lead_->body_stamp);
+  api::Evaluation evaluation = machine_->evaluate(command, operation_time(command.action, *lead_->body_stamp, {now_micros}));
   auto* effects = std::get_if<api::Effects>(&evaluation);
   if (!effects || !machine_->changes(command, *effects)) {
     raft::Index newest_read = machine_->newest_read(command);

@@ -49,6 +49,11 @@ def server_time(site):
     return json.loads(progress.read_text())["Visited"] / 1e6
 
 
+def back_up_ahead(site):
+    details = site.client.describe_backup(BackupArn=site.back_up())["BackupDescription"]["BackupDetails"]
+    return details["BackupCreationDateTime"].timestamp() > time.time() + AHEAD_S / 2
+
+
 def test_times_behind_the_stamps_are_refused(own_server, tmp_path):
     site, earlier, second = set_ahead_and_back(own_server, tmp_path, written=True)
     with pytest.raises(ClientError, match="A clock was set back"):
@@ -67,8 +72,21 @@ def test_without_writes_meanwhile_all_times_are_exact(own_server, tmp_path):
     site, _, second = set_ahead_and_back(own_server, tmp_path, written=False)
     site.put("later")
     assert site.restored(second) == ["after", "before"]
-    site.begin_backup()
-    site.logs("because a clock was ahead")
+    assert site.restored(site.back_up()) == ["after", "before", "later"]
+    site.put("last")
+    assert site.restored(site.archived()) == ["after", "before", "last", "later"]
+
+
+def test_a_backup_from_the_future_hides_no_later_backup(own_server, tmp_path):
+    site, clock = site_with_clock(own_server, tmp_path)
+    clock.set(f"+{AHEAD_S}")
+    wait_until(lambda: back_up_ahead(site), "a backup is dated in the future")
+    site.server.stop()
+    clock.set("+0")
+    site.start()
+    site.put("after")
+    site.back_up()
+    assert '"after"' in stator("restore", "--from", site.archive, "--table", TABLE).stdout
 
 
 def test_the_archive_learns_of_a_jump_at_once(own_server, tmp_path):
@@ -86,12 +104,7 @@ def test_a_backup_from_the_future_hides_no_later_write(own_server, tmp_path, the
         site.recover()
         site.archived()
     clock.set(f"+{AHEAD_S}")
-
-    def back_up_ahead():
-        details = site.client.describe_backup(BackupArn=site.back_up())["BackupDescription"]["BackupDetails"]
-        return details["BackupCreationDateTime"].timestamp() > time.time() + AHEAD_S / 2
-
-    wait_until(back_up_ahead, "a backup is dated in the future")
+    wait_until(lambda: back_up_ahead(site), "a backup is dated in the future")
     site.server.stop()
     clock.set("+0")
     site.start()

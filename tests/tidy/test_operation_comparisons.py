@@ -11,7 +11,15 @@ from source_tree import LAYERS, code, text
 
 COMPARISONS_MAX = 15
 # Several operations share each of these types, and a new one joins them without a change to the code that casts.
-SHARED_REQUESTS = {"BatchRequest", "LocalRequest", "ResourcePolicyRequest", "StatementListRequest", "StatementRequest", "WriteRequest"}
+SHARED_REQUESTS = {
+    "BatchRequest",
+    "ClockedRequest",
+    "LocalRequest",
+    "ResourcePolicyRequest",
+    "StatementListRequest",
+    "StatementRequest",
+    "WriteRequest",
+}
 
 
 @functools.cache

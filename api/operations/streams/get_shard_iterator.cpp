@@ -131,7 +131,7 @@ Result<Answer> GetShardIterator::evaluate(const model::Table& table, const Chang
       break;
     }
     case From::kTime: {
-      if (asked.stamp.micros > now.micros + kTimestampLeadMicros)
+      if (asked.stamp.micros > now.micros + kTimestampLeadMicros && asked.stamp > changes.applied_stamp())
         return invalid_parameters("Timestamp parameter cannot be greater than the current timestamp");
       const auto index = changes.find(asked.stamp);
       if (!index) return Failure(index.error());

@@ -116,6 +116,17 @@ TEST_F(GlobalDefinition, AReservedNameIsKeptUntilItExpiresAndThenTheReplicaIsRem
   EXPECT_EQ(members("b"), "no table");
 }
 
+TEST_F(GlobalDefinition, AReservationFromBeforeTheClockWasSetBackExpires) {
+  now.micros += 3'600'000'000;
+  ASSERT_EQ(update_replica("a", "Create", "b"), "");
+  now.micros -= 3'600'000'000;
+  DefinitionStep expire;
+  expire.kind = DefinitionStep::Kind::kExpire;
+  expire.table = kTable;
+  ASSERT_TRUE(run("b", expire).ok());
+  EXPECT_EQ(create_table("b"), "");
+}
+
 TEST_F(GlobalDefinition, ReplicatedSettingsSpreadAndRegionalOnesStay) {
   add("b");
   EXPECT_EQ(call("b", "UpdateTimeToLive", kEnableExpiry), "");

@@ -2,6 +2,8 @@
 // never beyond its bounds, and never down by what is not known. Time is the test's.
 #include "cluster/capacity/scaling_plan.h"
 
+#include <utility>
+
 #include "model/calendar.h"
 #include "tests/unit/cluster/cluster_testing.h"
 
@@ -170,6 +172,23 @@ TEST_F(ScalingPlan, CooldownsAreWaitedFor) {
   EXPECT_EQ(units(), 15u);
   minute(30);
   EXPECT_EQ(units(), 43u);
+}
+
+TEST_F(ScalingPlan, NothingWaitsForTimesFromBeforeTheClockWasSetBack) {
+  const model::Stamp ahead{kNow + 60 * kMinute};
+  target_.created = table_.created = target_.grown = ahead;
+  minute(14);
+  minute(14);
+  EXPECT_EQ(units(), 20u);
+
+  const model::CivilTime soon = model::to_civil_time(model::Stamp{now_ + 2 * kMinute}.seconds());
+  target_.scheduled = {{"often", "1", "rate(5 minutes)"}, {"hourly", "2", "cron(" + std::to_string(soon.minute) + " * * * ? *)"}};
+  for (api::ScheduledAction& action : target_.scheduled) action.ran = ahead;
+  minute(14);
+  EXPECT_EQ(std::exchange(actions_, 0), 1);
+  target_.scheduled.front().ran = model::Stamp{now_};
+  minute(14);
+  EXPECT_EQ(actions_, 1);
 }
 
 TEST_F(ScalingPlan, DoesNotShrinkByWhatIsNotKnown) {
