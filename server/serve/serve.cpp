@@ -240,7 +240,8 @@ class ServerProcess {
     routes.push_back(net::get_route(net::kInstancePath, net::AdminCaller::kAnybody, instance));
     routes.push_back(net::document_route("/jobs", document_of(&actors::Node::jobs_json)));
     routes.push_back(net::document_route("/space", document_of(&actors::Node::space_json)));
-    routes.push_back(space_command_route([this] { return running_.load() ? node_.get() : nullptr; }));
+    routes.push_back(space_command_route([this] { return running_.load() ? node_.get() : nullptr; },
+                                         [this](const api::Request& request) { node_->discard_locally(request); }));
     std::ranges::move(tests_.routes(access_.auth), std::back_inserter(routes));
     routes.push_back(net::insights_route(key_counts));
     routes.push_back(net::requests_route(request_log_, [this] {

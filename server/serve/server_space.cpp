@@ -6,7 +6,6 @@
 #include <atomic>
 #include <utility>
 
-#include "actors/node/node.h"
 #include "api/internal/space_settings.h"
 #include "net/admin/admin_call.h"
 #include "storage/files/start_reserve.h"
@@ -24,16 +23,18 @@ std::unique_ptr<storage::WaitingDisk> disk_of_data_folder(const std::string& fol
   return std::make_unique<storage::WaitingDisk>(folder.substr(0, folder.find_last_not_of('/') + 1) + "/stores/", make_room);
 }
 
-net::AdminRoute space_command_route(std::function<actors::Node*()> node) {
-  return net::command_route("/space", [node = std::move(node)](const std::string& body, const net::AdminDone& done) {
+net::AdminRoute space_command_route(std::function<net::Dispatcher*()> node,
+                                    std::function<void(const api::Request&)> act_locally) {
+  return net::command_route("/space", [node = std::move(node), act_locally = std::move(act_locally)](const std::string& body,
+                                                                                                     const net::AdminDone& done) {
     const auto refuse = [done](uint16_t status, std::string_view why) { done({status, net::admin_error(status, why).body}); };
-    actors::Node* running = node();
-    if (running == nullptr) return refuse(503, "The node is starting or stopping");
+    net::Dispatcher* dispatcher = node();
+    if (dispatcher == nullptr) return refuse(503, "The node is starting or stopping");
     api::json::Parser parser;
     const auto value = parser.parse(body);
     const auto request = value ? api::kChangeSpace.parse(*value) : api::Failure(value.error());
-    if (request) running->discard_locally(**request);
-    net::admin_execute(*running, api::kChangeSpace, body, [done, refuse](const api::Result<api::Answer>& result) {
+    if (request) act_locally(**request);
+    net::admin_execute(*dispatcher, api::kChangeSpace, body, [done, refuse](const api::Result<api::Answer>& result) {
       if (result.ok()) return done({200, "{}"});
       const api::Error& error = result.error();
       const char* unknown = "The request is not understood. During an upgrade, run `stator cluster finalize-version` first";

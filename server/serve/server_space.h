@@ -9,16 +9,13 @@
 #include "net/gateway/dispatcher.h"
 #include "storage/files/env_waiting.h"
 
-namespace stator::actors {
-class Node;
-}
-
 namespace stator::server {
 
 // The disk of a data folder. A write that has to wait for room logs that, and releases the space that was set aside for a start.
 std::unique_ptr<storage::WaitingDisk> disk_of_data_folder(const std::string& folder);
 
 // POST /space, whose body is that of api::kChangeSpace. `node` returns null while the node is starting or stopping.
-net::AdminRoute space_command_route(std::function<actors::Node*()> node);
+// `act_locally` gets each valid request first, because a full node may not hear of it from group 0.
+net::AdminRoute space_command_route(std::function<net::Dispatcher*()> node, std::function<void(const api::Request&)> act_locally);
 
 }  // namespace stator::server

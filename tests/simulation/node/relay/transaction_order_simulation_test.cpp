@@ -64,17 +64,14 @@ class TransactionOrderRun final : public RelayRun {
     require(longest < kSecond + 10 * kZoneRoundTrip, "a get fails, or waits too long for the home");
   }
 
-  // The coordinator restarts when it has locked items, and one leader of those cannot ask the home what has become of them.
+  // The home's leader coordinates. When it has locked items, it loses its link to one leader of those.
   void read_without_the_outcome() {
-    cut_off_the_home();
-    sleep(2 * kSecond);
+    Host& home = host(placements_known_to(host(1)).back().leader);
     {
-      const std::jthread writer([&] { coordinator_->ask(new_request("TransactWriteItems", for_all_tables(add_to)), kSecond); });
-      sleep(kZoneRoundTrip * 7 / 4);
-      coordinator_->kill(false);
-      cluster_.start(*coordinator_);
+      const std::jthread writer([&] { home.ask(new_request("TransactWriteItems", for_all_tables(add_to)), kSecond); });
+      sleep(kZoneRoundTrip * 5 / 4);
+      cut_off_the_home();
     }
-    sleep(2 * kSecond);
     size_t unavailable = 0;
     for (size_t i = 1; i < kTables; ++i) {
       const Host::Attempt get = coordinator_->ask(read_of_kind(0, i), 5 * kSecond);
