@@ -12,6 +12,7 @@
 #include "actors/streams/holds.h"
 #include "api/internal/space_settings.h"
 #include "cluster/items/stream_change.h"
+#include "model/future_stamp.h"
 
 namespace stator::actors {
 namespace {
@@ -23,12 +24,17 @@ constexpr uint64_t kKeepArchivedMicros = 300'000'000;  // the archive's next rea
 constexpr uint64_t kHoldMarginMicros = 60'000'000;     // before a hold: the stamps of two logs differ
 constexpr uint64_t kStreamBytesPerDeletedTable = uint64_t{256} * 1024;
 
+// A discard from before the clocks were set back counts for nothing, since it would reach the records that are written now.
+model::Stamp read_discard(const std::string* document) {
+  const model::Stamp before{api::read_space_document(document).value_or(0)};
+  return model::is_future(before, {median_clock_micros()}) ? model::Stamp{} : before;
+}
+
 model::Stamp discarded_before(const cluster::ClusterState& state, model::TableId table,
                               const LocalDiscards::Documents& local = {}) {
   const model::DocumentId id = api::discard_document(table);
   const auto own = local.find(id.name);
-  return model::Stamp{std::max(api::read_space_document(state.documents.find(id)).value_or(0),
-                               api::read_space_document(own == local.end() ? nullptr : &own->second).value_or(0))};
+  return std::max(read_discard(state.documents.find(id)), read_discard(own == local.end() ? nullptr : &own->second));
 }
 
 // A bulk put needs the receipts of a deleted table to count its last lines. A partition that is lost for good never gives one.
@@ -66,8 +72,11 @@ void StreamRetention::state_changed() {
   const auto state = context_.state();
   if (!state) return;
   std::string documents;
+  latest_discard_ = {};
   state->documents.list(model::DocumentKind::kRequirements, {}, [&](const std::string& name, const std::string& value) {
     if (name.starts_with(api::kSpaceDocumentPrefix)) documents.append(name).append(value);
+    if (api::is_discard_document(name))
+      latest_discard_ = std::max(latest_discard_, model::Stamp{api::read_space_document(&value).value_or(0)});
     return true;
   });
   if (documents == space_documents_) return;
@@ -130,6 +139,18 @@ void StreamRetention::trim(const JobStep& step) {
     step.fail(trimmed.error().text());
   });
   if (!accepted) step.fail("The node's readers are busy");
+}
+
+void StreamRetention::withdraw_future_discards(const JobStep& step) {
+  constexpr std::chrono::seconds kWithdrawalTimeout{5};
+  api::ChangeSpaceRequest request;
+  request.command = api::kWithdrawCommand;
+  request.before_micros = median_clock_micros();
+  if (!model::is_future(latest_discard_, {request.before_micros})) return;
+  context_.call(api::typed_call(api::kChangeSpace, std::move(request)), std::chrono::steady_clock::now() + kWithdrawalTimeout,
+                [step](const api::Result<api::Answer>& result) {
+                  if (!result.ok()) step.fail(result.error().message);
+                });
 }
 
 void StreamRetention::forget_deleted_tables(const JobStep& step) {

@@ -34,6 +34,8 @@ class StreamRetention {
   void trim(const JobStep& step);
   // On group 0's leader.
   void forget_deleted_tables(const JobStep& step);
+  // On group 0's leader. Otherwise a discard from before the clocks were set back would count again once they have caught up.
+  void withdraw_future_discards(const JobStep& step);
   void state_changed();
   // Whether somebody is waiting for the next trim: writes on a full disk, or an operator who has discarded records.
   bool is_urgent() const { return urgent_trims_ > 0 || context_.short_of_disk(); }
@@ -47,6 +49,7 @@ class StreamRetention {
   const std::shared_ptr<LocalDiscards> local_discards_;
   uint64_t next_check_micros_ = 0;  // no deleted table can go before this time
   std::string space_documents_;     // of the last state, joined
+  model::Stamp latest_discard_;     // among them
   int urgent_trims_ = 0;
   // Of deleted tables, while the disk is full. Group 0 forgets such a table at once, but removing its replicas takes room.
   std::map<model::PartitionId, model::Stamp> discarded_partitions_;

@@ -77,7 +77,10 @@ class StreamsState final : public JobOwner {
                     .interval = kStreamsPollInterval,
                     .timeout = std::chrono::seconds(10),
                     .paced = true,
-                    .step = [this](const JobStep& s) { retention_.forget_deleted_tables(s); }});
+                    .step = [this](const JobStep& s) {
+                      retention_.withdraw_future_discards(s);
+                      retention_.forget_deleted_tables(s);
+                    }});
     for (Job& job : triggers_->jobs()) scheduler_.set(std::move(job));
   }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/operations/shared/common.h"
+#include "model/future_stamp.h"
 #include "model/text.h"
 
 namespace stator::api {
@@ -75,8 +76,21 @@ SpaceChanges discard_changes(const TableView& tables, const ChangeSpaceRequest& 
   return changes;
 }
 
+std::vector<model::DocumentChange> withdraw_future_discards(const TableView& tables, model::Stamp clock) {
+  constexpr auto kKind = model::DocumentKind::kRequirements;
+  std::vector<model::DocumentChange> changes;
+  tables.list_documents(kKind, {}, [&](const std::string& name, const std::string& value) {
+    if (is_discard_document(name) && model::is_future({read_space_document(&value).value_or(0)}, clock))
+      changes.push_back({{kKind, name}, std::nullopt});
+    return true;
+  });
+  return changes;
+}
+
 Evaluation evaluate_space_change(const TableView& tables, const Request& given, model::Stamp now) {
   const auto& request = static_cast<const ChangeSpaceRequest&>(given);
+  if (request.command == kWithdrawCommand)
+    return Effects{{}, {}, {}, StaticAnswer{"{}"}, withdraw_future_discards(tables, {request.before_micros})};
   const bool limits = request.command == kSetLimitCommand || request.command == kClearLimitCommand;
   if (!limits && request.command != kDiscardCommand)
     return validation_error("The command must be limit, clear-limit or discard").error;
@@ -95,6 +109,10 @@ model::DocumentId space_limit_document(std::string_view table) {
 
 model::DocumentId discard_document(model::TableId table) {
   return {model::DocumentKind::kRequirements, std::string(kSpaceDocumentPrefix) + "discard/" + std::to_string(table.value)};
+}
+
+bool is_discard_document(std::string_view name) {
+  return name.starts_with(kSpaceDocumentPrefix) && name.substr(kSpaceDocumentPrefix.size()).starts_with("discard/");
 }
 
 std::optional<uint64_t> read_space_document(const std::string* document) {

@@ -21,12 +21,15 @@ inline constexpr std::string_view kSpaceDocumentPrefix = "space/";
 model::DocumentId space_limit_document(std::string_view table);
 // The timestamp before which the table's changes are discarded.
 model::DocumentId discard_document(model::TableId table);
+bool is_discard_document(std::string_view name);
 // `document` may be null.
 std::optional<uint64_t> read_space_document(const std::string* document);
 
 inline constexpr std::string_view kSetLimitCommand = "limit";
 inline constexpr std::string_view kClearLimitCommand = "clear-limit";
 inline constexpr std::string_view kDiscardCommand = "discard";
+// Removes the discards that lie in the future of `before_micros`, because they would reach records that are written later.
+inline constexpr std::string_view kWithdrawCommand = "withdraw-discards";
 
 struct ChangeSpaceRequest : Request {
   std::string command;

@@ -335,6 +335,32 @@ def test_a_cluster(own_nodes, tmp_path, offset):
     run_rules(Site(clock, nodes.endpoint(1), admins, None), offset, restarts=False)
 
 
+def test_a_discard_under_a_clock_that_was_ahead_reaches_no_later_record(own_server, tmp_path):
+    clock = WallClock(tmp_path, 1)
+    server = own_server(data_dir=tmp_path / "data", env=os.environ | clock.environment())
+    site = Site(clock, server.endpoint, [f"http://127.0.0.1:{server.admin_port}"], None)
+    table, control = (tables.create(site.client, StreamSpecification=STREAM) for _ in range(2))
+
+    def records_of(name):
+        arn = site.client.describe_table(TableName=name)["Table"]["LatestStreamArn"]
+        return names(CheckpointReader(site.client_of("dynamodbstreams"), arn).run()[0])
+
+    def discard(name):
+        command = [BINARY, "space", "discard", name, "--before", "now", "--admin", site.admins[0]]
+        subprocess.run(command, env=os.environ | clock.environment(), capture_output=True, timeout=60, check=True)
+
+    site.put(control, "old")
+    site.set_clock(HOUR)
+    discard(table)
+    site.set_clock(0)
+    site.put(table, "new")
+    # Once the clock has passed the first discard, a second one shows that the streams have been trimmed.
+    site.set_clock(HOUR + 700)
+    discard(control)
+    wait_until(lambda: not records_of(control), "the discarded record is gone")
+    assert records_of(table) == ["new"]
+
+
 @JUMPS
 def test_global_tables(request, tmp_path, offset):
     """Only the east has the wrong time."""
