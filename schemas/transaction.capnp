@@ -36,7 +36,7 @@ struct TokenClaim {
   home @0 :LockName;          # the first item of the request that has the token; `at` names the claim
   begun @1 :UInt64;           # when that request arrived, by its coordinator's clock
   digest @2 :Data;            # of that request
-  newestTable @3 :UInt64;     # the highest id of its tables
+  newestTable @3 :UInt64;     # the highest id of its tables; 0: it was cancelled
 }
 
 struct LockName {

@@ -37,13 +37,13 @@ bool ReplicaRoom::is_short() {
 std::optional<api::Error> ReplicaRoom::refuse(const cluster::SpaceEffect& effect) {
   // The number of items bounds the marks that deletions can add.
   if (stalled_backlog_ && !effect.only_deletes) return index_backlog_is_full();
+  if (effect.may_free_later) {
+    return no_disk_room(take_room(DiskWork::kPreparation, effect.written_bytes),
+                        "half of the reserve is used, so transactions are refused. Single deletions still work");
+  }
   if (effect.frees) {
     return no_disk_room(take_room(DiskWork::kFreeingWrite, effect.written_bytes),
                         "the reserve is used up, so deletions wait too. If this lasts, delete a table or enlarge the disk");
-  }
-  if (effect.is_accepted_claim) {
-    return no_disk_room(take_room(DiskWork::kTokenClaim, effect.written_bytes),
-                        "half of the reserve is used, so transactions are refused. Single deletions still work");
   }
   std::string limit = limit_message();
   const DiskWork work = effect.grows_table ? DiskWork::kGrowingWrite : DiskWork::kOtherWrite;

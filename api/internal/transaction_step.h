@@ -85,7 +85,8 @@ struct TransactionStepRequest : Request {
   // Names a claim on the token; 0: none. kDecide: the request's. kGiveUp: the newest that is to be revoked. kClaim: one that has
   // been revoked, and may be replaced.
   model::Stamp claim = {};
-  model::TableId newest_table = {};  // kClaim: the highest id of the transaction's tables
+  // kClaim: the highest id of the transaction's tables. 0: the transaction under `claim` was cancelled, and has changed none.
+  model::TableId newest_table = {};
   // By which another node reads the client's actions: the client's request, and which of its parts these are.
   std::shared_ptr<const std::string> body;
   std::vector<uint32_t> indexes;

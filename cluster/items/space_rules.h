@@ -14,7 +14,7 @@ struct SpaceEffect {
   bool frees = false;          // it deletes or shrinks items, and adds no index entry
   bool grows_table = false;    // it frees nothing, and leaves larger items and index entries, or a record of the change
   bool only_deletes = false;
-  bool is_accepted_claim = false;  // it claims the token of a transaction that its own partitions have room for
+  bool may_free_later = false;  // a lock or a claim of a transaction that may free space, but may still be refused
 };
 
 class SpaceRules {

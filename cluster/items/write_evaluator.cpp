@@ -171,7 +171,7 @@ api::Evaluation evaluate_kind(const WriteScope& scope, const action::Transaction
   StepContext context = step_context_of(scope, action);
   if (scope.space != nullptr && step.phase == api::TransactionPhase::kClaim) {
     constexpr uint64_t kClaimBytes = 256;
-    const SpaceEffect effect{.written_bytes = kClaimBytes + step.names->home_key.size(), .is_accepted_claim = step.repeated};
+    const SpaceEffect effect{.written_bytes = kClaimBytes + step.names->home_key.size(), .may_free_later = step.repeated};
     if (auto refused = scope.space->refuse(effect)) return std::move(*refused);
   }
   const bool consumes = step.phase == api::TransactionPhase::kLock || step.phase == api::TransactionPhase::kDecide;
@@ -179,7 +179,11 @@ api::Evaluation evaluate_kind(const WriteScope& scope, const action::Transaction
   const bool is_charged = consumes && scope.is_throttled();
   if (is_charged || ((consumes || step.phase == api::TransactionPhase::kJudge) && scope.space != nullptr)) {
     context.charge = [&](const api::EvaluatedParts& parts) {
-      if (scope.space != nullptr) no_space = scope.space->refuse(space_effect_of(scope.table, parts.changes));
+      if (scope.space != nullptr) {
+        SpaceEffect effect = space_effect_of(scope.table, parts.changes);
+        effect.may_free_later = effect.frees && step.phase == api::TransactionPhase::kLock;
+        no_space = scope.space->refuse(effect);
+      }
       if (no_space || !is_charged) return no_space;
       return charge_transaction(scope, action, parts);
     };

@@ -19,7 +19,7 @@ enum class DiskWork : uint8_t {
   kJobRows,       // of a restore, an import, a bulk put or the build of an index
   kGrowingWrite,  // makes its table larger, counting its index entries and the record of the change
   kOtherWrite,    // neither grows nor frees, or has been promised to a client: an index entry, or a write of another region
-  kTokenClaim,    // of a transaction that may free space. It leaves half of the reserve to single deletions.
+  kPreparation,   // a lock or a claim of a transaction that may free space. It leaves half of the reserve to deletions.
   kJournalEntry,  // A deletion cannot overtake the entries before it, so all of them may use a part of the reserve.
   kAppend,        // entries that a follower is to store
   kFreeingWrite,
@@ -46,7 +46,7 @@ constexpr Shortage judge_room(DiskWork work, RoomFacts facts) {
       return facts.over_limit ? Shortage::kTableLimit : stops_at(kFull, kFull);
     case DiskWork::kOtherWrite:
       return stops_at(kFull, kFull);
-    case DiskWork::kTokenClaim:
+    case DiskWork::kPreparation:
       return stops_at(kPaused, kPaused);
     case DiskWork::kJournalEntry:
       return stops_at(kPaused, kExhausted);

@@ -12,6 +12,10 @@ std::string token_key(const TransactionId& transaction) {
 ClaimVerdict judge_claim(const api::TransactionStepRequest& step, const std::optional<TokenClaim>& held, model::Stamp stamp) {
   const api::TransactionNames& names = *step.names;
   ClaimVerdict verdict;
+  if (!step.newest_table) {
+    if (held && held->home.at == step.claim) verdict.claim.emplace(*held).newest_table = {};
+    return verdict;
+  }
   if (held) {
     const uint64_t begun = names.begun.micros;
     if (begun + kClaimOrderMicrosMin < held->begun.micros && held->begun.micros < begun + kClaimOrderMicrosMax)

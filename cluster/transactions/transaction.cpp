@@ -255,8 +255,8 @@ TransactionAttempt::Sends TransactionAttempt::revoked(api::Result<StepNote> note
   const model::Stamp stamp = revoking_.home.at;
   if (!note.ok() && note.error().code != ErrorCode::kResourceNotFound) return fail(api::transaction_in_progress().error);
   // A table that is gone may have decided the transaction, whose other tables still have its changes.
-  const bool is_used =
-      note.ok() ? note->state == StepState::kDecided : names_->begun.micros < stamp.micros + kTransactionRecordMicros;
+  const bool is_used = note.ok() ? note->state == StepState::kDecided
+                                 : revoking_.newest_table && names_->begun.micros < stamp.micros + kTransactionRecordMicros;
   if (!is_used) {
     token_->revoked = stamp;
     return cancel(TransactionEnd::kAgain);
@@ -385,7 +385,12 @@ TransactionAttempt::Sends TransactionAttempt::cancel(TransactionEnd end) {
 
 // This attempt's locks are gone. Those of another one, which was committed, may still be there.
 TransactionAttempt::Sends TransactionAttempt::canceled() {
-  if (!theirs_) return finish(then_);
+  if (!theirs_) {
+    finish(then_);
+    if (then_ != TransactionEnd::kRefused || !token_ || in_progress()) return {};
+    // The token is free already, but only the home knows that, and its table may be deleted.
+    return {{.phase = TransactionPhase::kClaim, .locks = {token_->place}, .attempt = names_->attempt, .claim = token_->claim}};
+  }
   StepNote theirs = std::move(*std::exchange(theirs_, std::nullopt));
   return commit(theirs.attempt, std::move(theirs.locks), theirs.decided, TransactionEnd::kRepeated);
 }

@@ -50,7 +50,7 @@ struct TokenClaim {
   LockName home;       // its first item; `at` is the stamp of the entry that made the claim, and names it
   model::Stamp begun;  // as TransactionNames::begun
   TransactionId digest{};
-  model::TableId newest_table = {};  // the highest id of its tables
+  model::TableId newest_table = {};  // the highest id of its tables; 0: it was cancelled
 };
 
 struct TransactionRecord {

@@ -233,6 +233,15 @@ TEST_F(TokenRules, AHomeThatIsGoneKeepsItsTokenForTenMinutesUnlessItWasReset) {
   EXPECT_EQ(finish(late), "done");
 }
 
+TEST_F(TokenRules, ACancelledTokenStaysFreeWhenItsHomeIsGone) {
+  write("PutItem", put("a", "there"));
+  EXPECT_EQ(run("a", kIfAbsent), "cancelled");
+  Call call = request("b");
+  step(call);
+  respond(call, api::resource_not_found());
+  EXPECT_EQ(finish(call), "done");
+}
+
 TEST_F(TokenRules, AClockThatWasSetBackOrdersNoRequests) {
   write("PutItem", put("a", "there"));
   partition_.now += 3600 * kSecond;

@@ -248,7 +248,7 @@ class World {
     client->parts = static_cast<const api::BatchOperation&>(*request->operation).parts(*request);
     std::map<size_t, size_t> groups;
     for (uint32_t i = 0; i < keys.size(); ++i) {
-      client->items.push_back({table_name(keys[i] % kPartitions), key_of(key_name(keys[i])), {}});
+      client->items.push_back({table_name(keys[i] % kPartitions), key_of(key_name(keys[i])), {}, model::TableId(1)});
       const auto [group, is_new] = groups.try_emplace(keys[i] % kPartitions, groups.size());
       if (is_new) client->groups.emplace_back();
       client->groups[group->second].push_back(i);

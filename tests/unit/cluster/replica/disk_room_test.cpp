@@ -61,7 +61,7 @@ TEST(JudgeRoom, EachKindOfWorkStopsAtItsStage) {
       {DiskWork::kJobRows, true, ".OOOO .OOOO GOOOO GOOOO GOOOO"},
       {DiskWork::kGrowingWrite, true, "..OOO ..OOO GGOOO GGOOO GGOOO"},
       {DiskWork::kOtherWrite, false, "..OOO ..OOO GGOOO GGOOO GGOOO"},
-      {DiskWork::kTokenClaim, false, "...OO ...OO ...OO GGGOO GGGOO"},
+      {DiskWork::kPreparation, false, "...OO ...OO ...OO GGGOO GGGOO"},
       {DiskWork::kJournalEntry, false, "...OO ...OO ...OO ...OO GGGOO"},
       {DiskWork::kAppend, false, "...OO ...OO ....O ....O ....O"},
       {DiskWork::kFreeingWrite, false, "....O ....O ....O ....O GGGGO"}};
