@@ -69,7 +69,9 @@ JournalVoter::JournalVoter(const model::Replication& replication, JournalState s
       applied_keys_(applied().index),
       history_(applied().index, applied().history) {
   node_.set_reluctant(witness_);  // a leader with clients saves them a round trip
-  if (log_.state().rejoined_in >= start.first_led_term) {
+  // A leader of 0.2.0 saves no such term, but this process has followed one if it has seen an earlier term than its own.
+  const bool follows_earlier_release = log_.state().rejoined_in == 0 && start.first_led_term < start.term;
+  if (log_.state().rejoined_in >= start.first_led_term || follows_earlier_release) {
     log_.set_rejoined_in(partition_term_);
     return;
   }
