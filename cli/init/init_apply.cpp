@@ -12,6 +12,7 @@
 #include "consumers/trigger_list.h"
 #include "model/text.h"
 #include "os/mutex.h"
+#include "os/random.h"
 #include "server/init/init_updates.h"
 #include "server/init/initializer.h"
 #include "server/init/table_calls.h"
@@ -165,7 +166,7 @@ int apply_project(const InitCommand& command, const InitPlan& plan, const std::m
   const InitTarget target{
       .connect = [&](std::stop_token stop) { return std::make_unique<ServiceClient>(*server, Retries::kAll, std::move(stop)); },
       .observer = report,
-      .node_name = "command",
+      .node_name = fmt::format("command-{:08x}", os::random<uint32_t>()),  // another command may be loading the same table
       .region = server->region,
       .index_timeout = std::chrono::hours(24),
       .warns_of_trigger_updates = false};

@@ -12,7 +12,7 @@ model::Result<InitCommand, Message> read_init_command(const std::vector<std::str
   InitConfig& config = command.config;
   std::vector<std::string> paths;
   std::string parameters, functions, text_columns, dates, decimal;
-  CLI::App app{"Apply a project's tables, items and triggers to a running server; nothing is deleted"};
+  CLI::App app{"Apply a project's tables, items and triggers to a running server; existing data stays"};
   app.name(std::string(program) + " init");
   app.add_option("path", paths, "A project's folder, or a file that defines tables [.]");
   app.add_flag("--dry-run", command.dry_run, "Only show what the project defines, and how a running server differs");

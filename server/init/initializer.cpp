@@ -119,21 +119,6 @@ std::string_view loader_of_mark(std::string_view mark) {
   return mark.substr(0, mark.find(' '));
 }
 
-// It has a thread of its own, because reading a large file can take long before the first write.
-std::jthread start_load_heartbeats(const InitLoad& load, const InitTarget& target) {
-  return std::jthread([&load, &target](const std::stop_token& ended) {
-    std::condition_variable_any timer;
-    os::Mutex mutex;  // orders nothing, but the timer needs one
-    for (uint32_t heartbeat = 1;; ++heartbeat) {
-      os::MutexLock lock(mutex);
-      if (timer.wait_for(lock, ended, api::kInitHeartbeatInterval, [&] { return ended.stop_requested(); })) return;
-      const std::string tag = object_with("Value", load.mark(heartbeat), fmt::format(R"("Key":"{}")", model::kLoadingTag));
-      // If the table is lost, the loader's own requests fail too.
-      (void)target.connect(target.stop)->call("TagResource", object_with("ResourceArn", load.arn, R"("Tags":[)" + tag + "]"));
-    }
-  });
-}
-
 // The definition's tags that the table has while it is loaded: those that leave room for the two of the loader.
 TemplateNode tags_while_loading(const TableDefinition& table) {
   TemplateNode tags{TemplateNode::Kind::kList};
@@ -144,15 +129,36 @@ TemplateNode tags_while_loading(const TableDefinition& table) {
 }
 
 // Throttling is off while the table is loaded: at 5 write units, 10,000 items would take half an hour.
-std::string tagged_create_request(const TableDefinition& table, const std::string& mark) {
-  TemplateNode tags = tags_while_loading(table), request = table.request;
+TemplateNode tags_with_mark(const TableDefinition& table, const std::string& mark) {
+  TemplateNode tags = tags_while_loading(table);
   for (const auto& [key, value] : {std::pair{model::kLoadingTag, mark}, {kThrottlingTag, "off"}}) {
     TemplateNode& tag = tags.elements.emplace_back();
     tag.set("Key", TemplateNode::of_text(std::string(key)));
     tag.set("Value", TemplateNode::of_text(value));
   }
-  request.set("Tags", std::move(tags));
+  return tags;
+}
+
+std::string tagged_create_request(const TableDefinition& table, const std::string& mark) {
+  TemplateNode request = table.request;
+  request.set("Tags", tags_with_mark(table, mark));
   return request_json(request);
+}
+
+// It has a thread of its own, because reading a large file can take long before the first write. It sends the same tags as
+// CreateTable, so a policy about tags that has allowed that request allows these too.
+std::jthread start_load_heartbeats(const TableDefinition& table, const InitLoad& load, const InitTarget& target) {
+  return std::jthread([&table, &load, &target](const std::stop_token& ended) {
+    std::condition_variable_any timer;
+    os::Mutex mutex;  // orders nothing, but the timer needs one
+    for (uint32_t heartbeat = 1;; ++heartbeat) {
+      os::MutexLock lock(mutex);
+      if (timer.wait_for(lock, ended, api::kInitHeartbeatInterval, [&] { return ended.stop_requested(); })) return;
+      const std::string tags = R"("Tags":)" + request_json(tags_with_mark(table, load.mark(heartbeat)));
+      // If the table is lost, the loader's own requests fail too.
+      (void)target.connect(target.stop)->call("TagResource", object_with("ResourceArn", load.arn, tags));
+    }
+  });
 }
 
 // A table that is deleted with point-in-time recovery on leaves a backup, which nobody can delete for 35 days.
@@ -194,7 +200,7 @@ model::Result<InitClaim, std::string> create_or_wait(client::ClusterApi& api, co
 // Returns the number of items.
 model::Result<uint64_t, std::string> fill_table(client::ClusterApi& api, const InitTable& planned, const InitLoad& load,
                                                 const InitTarget& target) {
-  const std::jthread heartbeats = start_load_heartbeats(load, target);
+  const std::jthread heartbeats = start_load_heartbeats(planned.definition, load, target);
   const TableDefinition& table = planned.definition;
   const auto failed_here = [&](const std::string& why) { return model::Failure(table.origin + ": " + why); };
   const auto description = await_status(api, load.arn, target, [](const std::string& status) { return status != "CREATING"; });
