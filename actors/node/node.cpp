@@ -357,7 +357,11 @@ void Node::discard_locally(const api::Request& request) {
   LocalDiscards& discards = parts_->streams.local_discards();
   discards.release_reserve();  // even if group 0 has already forgotten the table
   const auto evaluation = api::kChangeSpace.evaluate(cluster::StateView(*state), request, model::Stamp{wall_clock_micros()});
-  if (const auto* effects = std::get_if<api::Effects>(&evaluation)) discards.add(effects->documents);
+  const auto* effects = std::get_if<api::Effects>(&evaluation);
+  if (effects == nullptr) return;
+  for (const model::DocumentChange& change : effects->documents) {
+    if (change.value) discards.add(change.id.name, {api::read_space_document(&*change.value).value_or(0)});
+  }
 }
 
 const KeyInsights& Node::insights() const { return parts_->router->insights(); }

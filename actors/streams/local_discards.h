@@ -1,22 +1,26 @@
-// LocalDiscards: the discards that an operator has sent to this node, whether or not group 0 has stored them. Storing one needs
-// a few bytes on a majority of disks, which only the discard itself may be able to free. Any thread.
+// LocalDiscards: the discards that an operator has given while this node ran, whether or not group 0 has stored them. Storing one
+// needs a few bytes on a majority of disks, which only the discard itself may be able to free. Any thread.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <string>
 #include <utility>
-#include <vector>
 
-#include "model/document.h"
+#include "model/ids.h"
 #include "os/mutex.h"
 
 namespace stator::actors {
 
 class LocalDiscards {
  public:
-  // The values of the documents of api::discard_document(), by name.
-  using Documents = std::map<std::string, std::string>;
+  struct Discard {
+    model::Stamp before;
+    bool is_new = true;       // no trim has acted on it yet
+    bool is_in_force = true;  // the disk has been full at each trim since
+  };
+  // By the name of their api::discard_document().
+  using Discards = std::map<std::string, Discard>;
 
   // `release_reserve` frees the space that is set aside for a discard, if the disk needs it. It may be null.
   explicit LocalDiscards(std::function<void()> release_reserve) : release_reserve_(std::move(release_reserve)) {}
@@ -25,22 +29,30 @@ class LocalDiscards {
     if (release_reserve_) release_reserve_();
   }
 
-  void add(const std::vector<model::DocumentChange>& changes) {
+  // A node may hear of one command twice: from the operator, and from group 0.
+  void add(const std::string& name, model::Stamp before) {
     const os::MutexLock lock(mutex_);
-    for (const model::DocumentChange& change : changes) documents_[change.id.name] = change.value.value_or("");
+    const auto known = discards_.find(name);
+    if (known == discards_.end() || known->second.before != before) discards_[name] = {before};
   }
 
-  // They are forgotten once the disk has room, because group 0 can store them then.
-  Documents current(bool is_disk_full) {
+  // Called once for each trim.
+  Discards take(bool is_disk_full, model::Stamp clock) {
+    constexpr uint64_t kRememberedMicros = 60'000'000;
     const os::MutexLock lock(mutex_);
-    if (!is_disk_full) documents_.clear();
-    return documents_;
+    for (auto& [name, discard] : discards_) discard.is_in_force &= is_disk_full;
+    Discards taken = discards_;
+    for (auto& [name, discard] : discards_) discard.is_new = false;
+    std::erase_if(discards_, [clock](const auto& one) {
+      return !one.second.is_in_force && one.second.before.micros + kRememberedMicros < clock.micros;
+    });
+    return taken;
   }
 
  private:
   const std::function<void()> release_reserve_;
   os::Mutex mutex_;
-  Documents documents_ GUARDED_BY(mutex_);  // at most one for each table
+  Discards discards_ GUARDED_BY(mutex_);  // at most one for each table
 };
 
 }  // namespace stator::actors

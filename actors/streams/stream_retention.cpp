@@ -22,19 +22,16 @@ constexpr uint64_t kFilesPerRetention = 8;  // at least
 constexpr std::chrono::seconds kTrimIntervalMax{60};
 constexpr uint64_t kKeepArchivedMicros = 300'000'000;  // the archive's next reader may begin earlier than the last one ended
 constexpr uint64_t kHoldMarginMicros = 60'000'000;     // before a hold: the stamps of two logs differ
+constexpr uint64_t kDiscardDelayMicrosMax = 10'000'000;  // from the command to the trim
 constexpr uint64_t kStreamBytesPerDeletedTable = uint64_t{256} * 1024;
 
 // A discard from before the clocks were set back counts for nothing, since it would reach the records that are written now.
-model::Stamp read_discard(const std::string* document) {
-  const model::Stamp before{api::read_space_document(document).value_or(0)};
+model::Stamp unless_future(model::Stamp before) {
   return model::is_future(before, {median_clock_micros()}) ? model::Stamp{} : before;
 }
 
-model::Stamp discarded_before(const cluster::ClusterState& state, model::TableId table,
-                              const LocalDiscards::Documents& local = {}) {
-  const model::DocumentId id = api::discard_document(table);
-  const auto own = local.find(id.name);
-  return std::max(read_discard(state.documents.find(id)), read_discard(own == local.end() ? nullptr : &own->second));
+model::Stamp discarded_before(const cluster::ClusterState& state, model::TableId table) {
+  return unless_future({api::read_space_document(state.documents.find(api::discard_document(table))).value_or(0)});
 }
 
 // A bulk put needs the receipts of a deleted table to count its last lines. A partition that is lost for good never gives one.
@@ -71,16 +68,22 @@ void StreamRetention::state_changed() {
   next_check_micros_ = 0;
   const auto state = context_.state();
   if (!state) return;
-  std::string documents;
-  latest_discard_ = {};
+  std::map<std::string, std::string> documents;
   state->documents.list(model::DocumentKind::kRequirements, {}, [&](const std::string& name, const std::string& value) {
-    if (name.starts_with(api::kSpaceDocumentPrefix)) documents.append(name).append(value);
-    if (api::is_discard_document(name))
-      latest_discard_ = std::max(latest_discard_, model::Stamp{api::read_space_document(&value).value_or(0)});
+    if (name.starts_with(api::kSpaceDocumentPrefix)) documents.emplace(name, value);
     return true;
   });
   if (documents == space_documents_) return;
   urgent_trims_ = kTrimsPerDiscard;
+  latest_discard_ = {};
+  for (const auto& [name, value] : documents) {
+    if (!api::is_discard_document(name)) continue;
+    const model::Stamp before{api::read_space_document(&value).value_or(0)};
+    latest_discard_ = std::max(latest_discard_, before);
+    // What a node finds when it starts may have been given long ago.
+    if (space_documents_ && context_.has_confirmed_state() && (*space_documents_)[name] != value)
+      local_discards_->add(name, before);
+  }
   space_documents_ = std::move(documents);
   if (!context_.short_of_disk()) return;
   local_discards_->release_reserve();
@@ -103,33 +106,44 @@ void StreamRetention::trim(const JobStep& step) {
   const auto before = [&](uint64_t micros) { return model::Stamp{now - std::min(now, micros)}; };
   const model::Stamp horizon = before(retention_micros_);
   const model::Stamp old = before(retention_micros_ / kFilesPerRetention);
-  // A full disk deletes nothing by itself, since nobody knows all readers of a stream, and holds have no time limit. It only lets
-  // an operator's discard override the holds. Recovery then gets a gap (recovery_archiver.cpp).
+  // A full disk deletes nothing by itself, since nobody knows all readers of a stream, and holds have no time limit. Only a
+  // discard that an operator gives on a full disk overrides the holds. Recovery then gets a gap (recovery_archiver.cpp).
   const bool full = context_.short_of_disk();
-  const LocalDiscards::Documents local = local_discards_->current(full);
+  const model::Stamp clock{median_clock_micros()};
+  const LocalDiscards::Discards local = local_discards_->take(full, clock);
   const Holds holds = Holds::of(*state, OpenRecords::of(*state));
   if (!full) discarded_partitions_.clear();
   std::map<model::PartitionId, model::Stamp> held = discarded_partitions_;
-  std::set<model::PartitionId> streamed;
+  std::set<model::PartitionId> streamed, emptied;
   for (const auto& [name, table] : state->tables) {
     if (!table.streams.empty()) {
       for (const cluster::Partition* partition : state->partitions_of(table.id)) streamed.insert(partition->id);
     }
     const auto after = holds.changes_after(table.id);
-    const model::Stamp discarded = discarded_before(*state, table.id, local);
+    const auto found = local.empty() ? local.end() : local.find(api::discard_document(table.id).name);
+    const auto given = found == local.end() ? LocalDiscards::Discard{{}, false, false} : found->second;
+    const model::Stamp forced = given.is_in_force ? unless_future(given.before) : model::Stamp{};
+    const model::Stamp discarded = std::max(discarded_before(*state, table.id), forced);
     if (!after && discarded <= horizon) continue;
+    // A discard up to now also means the records whose stamps have stayed ahead after the clocks were set back.
+    const bool empties = given.is_new && (given.is_in_force || !after) &&
+                         unless_future(given.before).micros + kDiscardDelayMicrosMax > clock.micros;
     // Streams and the lanes of a global table get the whole retention, and no more: a lane that is further behind resyncs.
     const bool archive_only = after && table.streams.empty() && !table.global();
     model::Stamp gone = std::max({horizon, discarded, archive_only ? before(kKeepArchivedMicros) : horizon});
     if (after) gone = std::min(gone, model::Stamp{after->micros - std::min(after->micros, kHoldMarginMicros)});
-    if (full) gone = std::max(gone, discarded);
-    for (const cluster::Partition* partition : state->partitions_of(table.id)) held[partition->id] = gone;
+    for (const cluster::Partition* partition : state->partitions_of(table.id)) {
+      held[partition->id] = std::max(gone, forced);
+      if (empties) emptied.insert(partition->id);
+    }
   }
-  auto horizon_of = [held = std::move(held), streamed = std::move(streamed), horizon, old](storage::ChangesId id) {
+  auto horizon_of = [held = std::move(held), streamed = std::move(streamed), emptied = std::move(emptied), horizon, old,
+                     clock](storage::ChangesId id) {
     const auto found = held.find(id.partition);
     const model::Stamp gone = found == held.end() ? horizon : found->second;
     return storage::ChangeLog::Horizon{gone, std::max(old, gone),
-                                       streamed.contains(id.partition) ? cluster::end_of_records : nullptr};
+                                       streamed.contains(id.partition) ? cluster::end_of_records : nullptr,
+                                       emptied.contains(id.partition) ? std::optional(clock) : std::nullopt};
   };
   const bool accepted = readers_.try_submit([&changes = changes_, horizon_of = std::move(horizon_of), step, skewed] {
     const auto trimmed = changes.trim(horizon_of);

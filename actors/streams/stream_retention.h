@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "actors/router/table_drain.h"
@@ -48,7 +49,7 @@ class StreamRetention {
   const std::shared_ptr<TableDrain> drain_;
   const std::shared_ptr<LocalDiscards> local_discards_;
   uint64_t next_check_micros_ = 0;  // no deleted table can go before this time
-  std::string space_documents_;     // of the last state, joined
+  std::optional<std::map<std::string, std::string>> space_documents_;  // of the last state
   model::Stamp latest_discard_;     // among them
   int urgent_trims_ = 0;
   // Of deleted tables, while the disk is full. Group 0 forgets such a table at once, but removing its replicas takes room.

@@ -7,6 +7,7 @@
 
 #include "cluster/log/log_entry.h"
 #include "model/assert.h"
+#include "model/future_stamp.h"
 #include "storage/files/status.h"
 #include "storage/items/extents_mark.h"
 #include "storage/items/item_store.h"
@@ -358,7 +359,9 @@ Result<std::vector<ChangeLog::Drop>> ChangeLog::find_old_files(const std::functi
   if (auto failed = latch_.failure()) return Failure(std::move(*failed));
   std::vector<Drop> drops;
   for (auto& [id, log] : writer_logs()) {
-    const auto [horizon, old, end_of_records] = horizon_of(id);
+    auto [horizon, old, end_of_records, clock] = horizon_of(id);
+    const model::Stamp last = log.recent.empty() ? log.newest : log.recent.back().stamp;
+    if (clock && model::is_future(last, *clock)) horizon = old = {last.micros + 1};
     log.end_of_records = end_of_records;
     // Where little is written, nobody else syncs it for a while. Without room, that would wait for this trim to make some.
     if (!log.recent.empty() && log.recent.front().stamp < old && files_.free_bytes(path_) >= 2 * kWriteBytes) {

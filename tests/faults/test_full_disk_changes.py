@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import json
+import os
 import random
 import re
 
@@ -11,6 +12,7 @@ import pytest
 from harness import commands, raw_http, tables
 from harness.stream_reader import StreamReader
 from harness.waiting import during, wait_until
+from harness.wall_clock import WallClock
 
 MIB = 1024 * 1024
 RESERVE_MIB = 16
@@ -100,6 +102,39 @@ def test_unarchived_changes_stay_until_they_are_discarded(small_disks, own_serve
         disk.empty()
         backups = lambda: [one["BackupStatus"] for one in client.list_backups(BackupType="SYSTEM")["BackupSummaries"]]
         wait_until(lambda: backups() == ["AVAILABLE"], "the final backup is complete")
+
+
+def test_a_discard_on_a_disk_with_room_drops_no_unarchived_change_later(small_disks, own_server):
+    disk, archive = small_disks("disk", 500), small_disks("archive", 100)
+    server = own_server(data_dir=disk.folder / "data", args=[*ARGS, "--memory", "256MB", "--archive", archive.folder / "archive"])
+    client = server.client()
+    tables.create(client, name="large", **STREAM)
+    client.update_continuous_backups(TableName="large", **RECOVERY)
+    archive.fill(leave=0)
+    write_changes(client)
+    done = commands.run("space", "discard", "large", "--before", "now", "--admin", f"http://127.0.0.1:{server.admin_port}")
+    assert done.returncode == 0, done.stdout
+    for _ in during(3, 0.2):
+        assert change_bytes(disk.folder / "data") > (COUNT - 16) * MIB // 4
+    keep_full(server, disk)
+    assert change_bytes(disk.folder / "data") > (COUNT - 16) * MIB // 4
+
+
+def test_a_discard_reaches_records_whose_stamps_have_stayed_ahead(small_disks, own_server, tmp_path):
+    disk, clock = small_disks("disk", 500), WallClock(tmp_path, 1)
+    clock.set("+3600")
+    server = own_server(data_dir=disk.folder / "data", args=[*ARGS, "--memory", "256MB"], env=os.environ | clock.environment())
+    client = server.client()
+    tables.create(client, name="large", **STREAM)
+    tables.create(client, name="other")
+    write_changes(client)
+    server.stop()
+    clock.set("+0")
+    server.start()
+    keep_full(server, disk)
+    discard(server.admin_port)
+    wait_until(lambda: change_bytes(disk.folder / "data") < MIB, "the records are gone")
+    wait_until(lambda: accepts_writes(server.port), "writes are accepted again")
 
 
 def take_every_byte(disk, folder):
