@@ -38,7 +38,6 @@ class LocalDiscards {
 
   // Called once for each trim.
   Discards take(bool is_disk_full, model::Stamp clock) {
-    constexpr uint64_t kRememberedMicros = 60'000'000;
     const os::MutexLock lock(mutex_);
     for (auto& [name, discard] : discards_) discard.is_in_force &= is_disk_full;
     Discards taken = discards_;
@@ -50,6 +49,8 @@ class LocalDiscards {
   }
 
  private:
+  static constexpr uint64_t kRememberedMicros = 60'000'000;
+
   const std::function<void()> release_reserve_;
   os::Mutex mutex_;
   Discards discards_ GUARDED_BY(mutex_);  // at most one for each table

@@ -72,7 +72,9 @@ def test_a_full_collection_takes_nothing_that_grows_it(server):
     )
     assert refused[:3] == EXCEEDED
     writes = [{"PutRequest": {"Item": item("q", 1, 4500)}}, {"PutRequest": {"Item": item("p", 9, 4500)}}]
-    assert refusal(client.batch_write_item, RequestItems={table: writes})[:3] == EXCEEDED
+    unprocessed = client.batch_write_item(RequestItems={table: writes})["UnprocessedItems"]
+    assert unprocessed == {table: writes[1:]}  # An error would deny the first write too.
+    assert refusal(client.batch_write_item, RequestItems=unprocessed)[:3] == EXCEEDED
     client.put_item(TableName=table, Item=item("other", 1, 4500))
     client.put_item(TableName=table, Item=item("p", 1, 10))
     client.delete_item(TableName=table, Key=key("p", 2))
