@@ -26,12 +26,12 @@ constexpr uint64_t kDiscardDelayMicrosMax = 10'000'000;  // from the command to 
 constexpr uint64_t kStreamBytesPerDeletedTable = uint64_t{256} * 1024;
 
 // A discard from before the clocks were set back counts for nothing, since it would reach the records that are written now.
-model::Stamp unless_future(model::Stamp before) {
+model::Stamp valid_discard(model::Stamp before) {
   return model::is_future(before, {median_clock_micros()}) ? model::Stamp{} : before;
 }
 
 model::Stamp discarded_before(const cluster::ClusterState& state, model::TableId table) {
-  return unless_future({api::read_space_document(state.documents.find(api::discard_document(table))).value_or(0)});
+  return valid_discard({api::read_space_document(state.documents.find(api::discard_document(table))).value_or(0)});
 }
 
 // A bulk put needs the receipts of a deleted table to count its last lines. A partition that is lost for good never gives one.
@@ -122,12 +122,12 @@ void StreamRetention::trim(const JobStep& step) {
     const auto after = holds.changes_after(table.id);
     const auto found = local.empty() ? local.end() : local.find(api::discard_document(table.id).name);
     const auto given = found == local.end() ? LocalDiscards::Discard{{}, false, false} : found->second;
-    const model::Stamp forced = given.is_in_force ? unless_future(given.before) : model::Stamp{};
+    const model::Stamp forced = given.is_in_force ? valid_discard(given.before) : model::Stamp{};
     const model::Stamp discarded = std::max(discarded_before(*state, table.id), forced);
     if (!after && discarded <= horizon) continue;
     // A discard up to now also means the records whose stamps have stayed ahead after the clocks were set back.
     const bool empties = given.is_new && (given.is_in_force || !after) &&
-                         unless_future(given.before).micros + kDiscardDelayMicrosMax > clock.micros;
+                         valid_discard(given.before).micros + kDiscardDelayMicrosMax > clock.micros;
     // Streams and the lanes of a global table get the whole retention, and no more: a lane that is further behind resyncs.
     const bool archive_only = after && table.streams.empty() && !table.global();
     model::Stamp gone = std::max({horizon, discarded, archive_only ? before(kKeepArchivedMicros) : horizon});
