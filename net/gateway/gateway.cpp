@@ -111,11 +111,19 @@ void Gateway::catch_up(Exchange exchange, UniqueFunction<void(Exchange)> then) {
 void Gateway::route(Exchange exchange) {
   STATOR_ASSERT(exchange.worker() < options_.threads(), "GatewayOptions::workers is the server's number of threads");
   const HttpRequest& request = exchange.request();
+  const bool is_tail = request.method == Method::kGet && request.target().starts_with(kTailPath);
+  // Any other GET is a health check, which reveals no data.
+  if (is_tail || request.method == Method::kPost || request.method == Method::kOptions) {
+    if (const auto refusal = refuse_foreign_page(request, options_.pages)) {
+      const ServedOperation* served = operations_.find(request.header("x-amz-target").value_or("")).served;
+      return responder_.error(std::move(exchange), served, *refusal);
+    }
+  }
   if (request.method == Method::kOptions) return responder_.preflight(std::move(exchange));
   // Hardly any path is looked at, as at the service: an endpoint may have one, and "is it there" is asked as GET /ping.
   if (request.method == Method::kPost) {
     if (request.header("x-amz-target")) return handle_call(std::move(exchange));
-    if (auto referral = refer_to_admin_port(request, options_.console.port))
+    if (auto referral = refer_to_admin_port(request, options_.pages.console.port))
       return responder_.send(std::move(exchange), std::move(*referral));
     if (options_.guard != nullptr && is_sts_call(request)) {
       auto response = serve_sts_call(*options_.guard, request, parser_.region_of(request), responder_.ids(exchange.worker()));
@@ -123,9 +131,9 @@ void Gateway::route(Exchange exchange) {
     }
     if (request.body.empty() || is_json(request)) return respond_unknown(std::move(exchange), api::unknown_operation().error);
   }
-  if (request.method == Method::kGet && request.target().starts_with(kTailPath)) return tail(std::move(exchange));
+  if (is_tail) return tail(std::move(exchange));
   if (request.method == Method::kGet || request.method == Method::kHead) {
-    if (auto referral = refer_to_admin_port(request, options_.console.port))
+    if (auto referral = refer_to_admin_port(request, options_.pages.console.port))
       return responder_.send(std::move(exchange), std::move(*referral));
     const std::optional<uint16_t> probed = options_.probe ? options_.probe(request) : std::nullopt;
     const bool healthy = probed ? *probed == 200 : !options_.healthy || options_.healthy();
@@ -204,9 +212,6 @@ void Gateway::handle_call(Exchange exchange) {
   const auto target = operations_.find(*exchange.request().header("x-amz-target"));
   if (!target.served) return respond_unknown(std::move(exchange), *target.unknown);
   const ServedOperation& served = *target.served;
-  if (is_own_call_from_foreign_page(exchange.request(), options_.cors_origins) &&
-      !is_from_own_console(exchange.request(), options_.console))
-    return responder_.error(std::move(exchange), &served, foreign_page_error());
   const bool may_forward = options_.regions != nullptr && (options_.guard == nullptr || !options_.guard->is_too_weak());
   if (const std::string region = may_forward ? options_.regions->destination(exchange.request()) : ""; !region.empty()) {
     if (const auto stale = refuse_if_stale(exchange))

@@ -6,8 +6,8 @@
 #include "api/access/session.h"
 #include "api/registry/internal_operations.h"
 #include "model/text.h"
+#include "monitoring/log_limiter.h"
 #include "net/http/source_header.h"
-#include "net/http/web_origin.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view kForm = "application/x-www-form-urlencoded";
 constexpr size_t kFormBytesMax = 64 * 1024;
+constexpr size_t kLoggedOriginBytesMax = 256;
 
 int64_t now_seconds() { return static_cast<int64_t>(os::system_clock_micros() / 1'000'000); }
 
@@ -84,13 +85,18 @@ access::Circumstances circumstances_of_call(const HttpRequest& request, std::str
           request.header(kSecureHeader).has_value()};
 }
 
-bool is_own_call_from_foreign_page(const HttpRequest& request, std::span<const std::string> cors_origins) {
-  return request.header("x-amz-target").value_or("").starts_with(api::kOwnTargetPrefix) &&
-         is_from_foreign_page(request, cors_origins);
-}
-
-api::Error foreign_page_error() {
-  return {api::ErrorCode::kAccessDenied, "A web page may call this operation only if --cors names its origin", {}, 0};
+std::optional<api::Error> refuse_foreign_page(const HttpRequest& request, const PageRules& pages) {
+  if (pages.trusts(request)) return std::nullopt;
+  if (pages.admits(request) && !request.header("x-amz-target").value_or("").starts_with(api::kOwnTargetPrefix))
+    return std::nullopt;
+  // The browser hides the response from the page, so its developer can find the remedy only here.
+  static monitoring::LogLimiter limiter;
+  if (const auto omitted = limiter.admit({})) {
+    const std::string_view page = request.header("origin").value_or(request.header("host").value_or(""));
+    spdlog::warn("a web page was refused, because --cors does not name its origin omitted={} page={:?}", *omitted,
+                 page.substr(0, kLoggedOriginBytesMax));
+  }
+  return api::Error{api::ErrorCode::kAccessDenied, "A web page may call this operation only if --cors names its origin", {}, 0};
 }
 
 bool is_sts_call(const HttpRequest& request) {

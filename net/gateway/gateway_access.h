@@ -2,13 +2,14 @@
 // no state; any thread.
 #pragma once
 
-#include <span>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "net/gateway/access_guard.h"
 #include "net/gateway/request_id.h"
 #include "net/http/http_server.h"
+#include "net/http/web_origin.h"
 
 namespace stator::net {
 
@@ -17,9 +18,9 @@ api::Result<AccessGuard::CallerPtr> identify_sender(AccessGuard* guard, const Ht
 // The result points into both arguments.
 access::Circumstances circumstances_of_call(const HttpRequest& request, std::string_view region);
 
-// Stator's own operations make the server call other hosts and run commands, so an unrestricted --cors does not cover them.
-bool is_own_call_from_foreign_page(const HttpRequest& request, std::span<const std::string> cors_origins);
-api::Error foreign_page_error();
+// Returns the error for a request of a web page that `pages` does not allow. Stator's own operations make the server call other
+// hosts and run commands, so they need a page that is trusted.
+std::optional<api::Error> refuse_foreign_page(const HttpRequest& request, const PageRules& pages);
 
 bool is_sts_call(const HttpRequest& request);
 HttpResponse serve_sts_call(AccessGuard& guard, const HttpRequest& request, std::string_view region, RequestIds& ids);

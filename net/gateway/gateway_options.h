@@ -37,9 +37,8 @@ struct GatewayOptions {
   std::chrono::milliseconds request_deadline{5'000};
   // How long after the deadline the gateway answers by itself.
   std::chrono::milliseconds grace{1'000};
-  std::vector<std::string> cors_origins;     // that browsers may call from; empty: all
+  PageRules pages = {};
   std::string admin_hint = {};               // the value of kAdminPortHeader (net/http/admin_hint.h); empty: none
-  ConsolePlace console = {};                 // may call too, whatever cors_origins says
   uint64_t boot_epoch = 0;                   // random, new with every start
   AccessGuard* guard = nullptr;              // null: any credentials will do. Outlives the gateway
   RegionGate* regions = nullptr;             // null: the server is no region. Outlives the gateway

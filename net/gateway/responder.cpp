@@ -156,13 +156,11 @@ void Responder::send(Exchange exchange, HttpResponse response, const std::option
 void Responder::add_cors(Exchange& exchange, HttpResponse& response) const {
   const auto origin = exchange.request().header("origin");
   if (!origin) return;
-  if (options_.cors_origins.empty()) {
+  if (options_.pages.is_open()) {
     response.add_header("Access-Control-Allow-Origin", "*");
   } else {
     response.add_header("Vary", "Origin");
-    const auto& allowed = options_.cors_origins;
-    const bool named = std::find(allowed.begin(), allowed.end(), *origin) != allowed.end();
-    if (!named && !is_from_own_console(exchange.request(), options_.console)) return;
+    if (!options_.pages.trusts(exchange.request())) return;
     response.add_header("Access-Control-Allow-Origin", *origin);
   }
   // Not x-amz-crc32: scripts get the body unpacked, and the SDK's check of it would fail (aws-sdk-js #1614).

@@ -42,12 +42,6 @@ std::string_view host_without_port(std::string_view authority) {
 
 bool is_literal_host(std::string_view host) { return host == "localhost" || host.starts_with('[') || is_ipv4_host(host); }
 
-bool is_from_foreign_page(const HttpRequest& request, std::span<const std::string> trusted) {
-  const auto origin = request.header("origin");
-  if (!origin) return false;
-  return trusted.empty() ? !is_loopback_origin(*origin) : std::ranges::find(trusted, *origin) == trusted.end();
-}
-
 bool is_cross_origin(const HttpRequest& request) {
   const std::string_view site = request.header("sec-fetch-site").value_or("none");
   const bool other_site = site != "none" && site != "same-origin";
@@ -72,6 +66,21 @@ bool is_from_own_console(const HttpRequest& request, const ConsolePlace& console
   if (*origin != scheme_of_request(request).append(host).append(":").append(std::to_string(console.port))) return false;
   // Over HTTPS the browser has checked the name against this server's certificate.
   return request.header(kSecureHeader) || !may_be_dns_rebinding(request, console.own_names);
+}
+
+bool PageRules::is_open() const { return origins.empty() ? checks_signatures : origins.front() == kAnyOrigin; }
+
+bool PageRules::trusts(const HttpRequest& request) const {
+  const auto is_named = [&](std::string_view origin) { return std::ranges::find(origins, origin) != origins.end(); };
+  if (const auto origin = request.header("origin")) {
+    const bool names_none = origins.empty() || origins.front() == kAnyOrigin;
+    return (names_none ? is_loopback_origin(*origin) : is_named(*origin)) || is_from_own_console(request, console);
+  }
+  // Browsers send Origin with every POST, also to the page's own server, so DNS rebinding is left only to a GET.
+  if (request.method == Method::kPost) return true;
+  if (is_cross_origin(request)) return false;
+  return request.header(kSecureHeader) || !may_be_dns_rebinding(request, console.own_names) ||
+         is_named(scheme_of_request(request).append(request.header("host").value_or("")));
 }
 
 }  // namespace stator::net

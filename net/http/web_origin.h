@@ -18,11 +18,6 @@ std::string_view host_without_port(std::string_view authority);
 // An IP address or localhost: no DNS server decides where it leads.
 bool is_literal_host(std::string_view host);
 
-// Whether a POST comes from a page that the operator does not trust. `trusted` lists origins; if it is empty, pages served by the
-// browser's own machine are trusted. Browsers send Origin with every POST, also to the page's own server, so this covers DNS
-// rebinding.
-bool is_from_foreign_page(const HttpRequest& request, std::span<const std::string> trusted);
-
 // Whether a page of another origin sent the request. A link that the user follows does not count.
 bool is_cross_origin(const HttpRequest& request);
 
@@ -42,5 +37,23 @@ struct ConsolePlace {
 // Whether a request to the API comes from the console of the same server: a page from the same host, on the admin port, where
 // that host cannot be a stranger's name.
 bool is_from_own_console(const HttpRequest& request, const ConsolePlace& console);
+
+// The only entry of a list of origins that allows all pages.
+inline constexpr std::string_view kAnyOrigin = "*";
+
+// Which web pages may call the API port. Requests of other programs pass every rule.
+struct PageRules {
+  std::vector<std::string> origins = {};  // of --cors; empty if it is not set
+  bool checks_signatures = false;
+  ConsolePlace console = {};
+
+  // Whether all pages may read responses. A signature proves more than an origin, so that is the default with --auth on.
+  bool is_open() const;
+  // Whether the operator trusts the sender: the console, and the named origins or else those of the browser's own machine.
+  // kAnyOrigin names none.
+  bool trusts(const HttpRequest& request) const;
+  // Whether the sender may use DynamoDB's operations and the live tail.
+  bool admits(const HttpRequest& request) const { return checks_signatures || is_open() || trusts(request); }
+};
 
 }  // namespace stator::net

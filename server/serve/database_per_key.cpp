@@ -80,8 +80,8 @@ DatabaseChoice database_choice_of(const net::HttpRequest& request) {
 
 class DatabaseRouter final : public net::HttpHandler {
  public:
-  DatabaseRouter(DatabasePool& pool, std::string instance, std::vector<std::string> own_names)
-      : pool_(pool), instance_(std::move(instance)), own_names_(std::move(own_names)) {}
+  DatabaseRouter(DatabasePool& pool, std::string instance, net::PageRules pages)
+      : pool_(pool), instance_(std::move(instance)), pages_(std::move(pages)) {}
 
   // Refuses further requests, and tells all databases to stop. Returns whether they have.
   bool close() {
@@ -120,7 +120,7 @@ class DatabaseRouter final : public net::HttpHandler {
       if (is_command && !request.header(kDatabaseKeyHeader))
         return exchange.respond(net::admin_error(404, name_the_database(path)));
       if (is_command || path.starts_with(kDatabasesPath)) {
-        if (net::is_cross_origin(request) || net::may_be_dns_rebinding(request, own_names_))
+        if (net::is_cross_origin(request) || net::may_be_dns_rebinding(request, pages_.console.own_names))
           return exchange.respond(net::admin_error(403, "Web pages may not call /databases"));
         const std::string query = target.substr(path.size());
         if (!is_command) return administer(std::move(exchange), path.substr(kDatabasesPath.size()), query);
@@ -129,7 +129,9 @@ class DatabaseRouter final : public net::HttpHandler {
         return relay_to_admin_ports(std::move(exchange), choice, path, query);
       }
     }
-    const DatabaseChoice choice = request.method == net::Method::kOptions ? DatabaseChoice() : database_choice_of(request);
+    // The default database responds to a page that is refused, so that such a page cannot start others.
+    const bool needs_no_data = request.method == net::Method::kOptions || !pages_.admits(request);
+    const DatabaseChoice choice = needs_no_data ? DatabaseChoice() : database_choice_of(request);
     // Browsers send these without asking the server first.
     if (!request.header("x-amz-target") && net::is_cross_origin(request) && !choice.key.empty() && !pool_.has(choice))
       return exchange.respond(net::admin_error(403, "A web page can start a database only with a request of the API"));
@@ -183,7 +185,7 @@ class DatabaseRouter final : public net::HttpHandler {
 
   DatabasePool& pool_;
   const std::string instance_;
-  const std::vector<std::string> own_names_;
+  const net::PageRules pages_;
   bool is_closed_ = false;
 };
 
@@ -264,7 +266,7 @@ int serve_database_per_key(ServeConfig config, std::string_view version, std::st
   pool.set_limit(config.databases_max);
   ResourcePlan plan = plan_resources(input);
   plan.http_threads = 1;
-  DatabaseRouter router(pool, instance, (*admin)->own_names());
+  DatabaseRouter router(pool, instance, {.origins = config.cors_origins, .console = {.own_names = (*admin)->own_names()}});
   const auto port = start_api_port(config, plan, router, nullptr, nullptr);
   if (!port) return print_error(port.error());
   access.port = port->get();

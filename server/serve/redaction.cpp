@@ -23,6 +23,7 @@ constexpr std::array kQuotingMessages{
     QuotingMessage{"kinesis/", ": "},            // the service's errors may repeat a signed request
     QuotingMessage{"archive: import ", ": "},    // lines of the input
     QuotingMessage{"archive: bulk put ", ": "},  // lines of the input
+    QuotingMessage{"a web page ", "page="},      // a site that the user has visited
     QuotingMessage{"access refused key=", ""},   // people give their secret key in place of its id
 };
 

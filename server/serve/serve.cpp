@@ -118,9 +118,8 @@ net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard&
   options.operations = api::operations();
   options.own_operations = api::own_operations();
   options.other_services = api::other_services();
-  options.cors_origins = config.cors_origins;
+  options.pages = {config.cors_origins, guard.required(), {admin.port(), admin.own_names()}};
   if (!config.database_region.empty()) options.default_region = config.database_region;
-  options.console = {admin.port(), admin.own_names()};
   options.boot_epoch = os::random<uint64_t>();
   if (config.test_request_seconds != 0) options.request_deadline = std::chrono::seconds(config.test_request_seconds);
   return options;

@@ -70,7 +70,7 @@ struct ServeConfig {
   bool in_memory = false;
   Resources resources;                    // 0: what the process may use
   unsigned http_threads = 0;              // 0: by the cores
-  std::vector<std::string> cors_origins;  // empty: all
+  std::vector<std::string> cors_origins;  // see net::PageRules
   std::string log_level = "info";         // trace, debug, info, warn, error or off
   std::string log_requests = "problems";  // off, problems or all
   unsigned slow_request_ms = 500;         // a request that takes this long is listed

@@ -38,7 +38,7 @@ std::string set_origins(std::vector<std::string>& origins, std::string_view text
   origins.clear();
   for (const std::string& origin : model::comma_separated(text)) {
     if (origin == "*") {
-      origins.clear();
+      origins = {origin};
       return {};
     }
     origins.push_back(origin);

@@ -38,7 +38,7 @@ enum class SettingGuard : uint8_t {
   kUnguarded,
   kOpensIfOn,
   kAllowsHosts,    // a list, in which "*" allows all
-  kAllowsOrigins,  // the same, and an empty list allows all too
+  kAllowsOrigins,  // the same, and an empty list stands for a default that may allow all
 };
 
 struct SettingTraits {

@@ -86,7 +86,7 @@ SettingValues settings_in_environment(const Environment& environment) {
   // Kubernetes and Docker links set NAME_PORT=tcp://ADDRESS:PORT for a service called stator, or stator-admin.
   std::erase_if(values,
                 [](const auto& setting) { return setting.first.ends_with("port") && setting.second.starts_with("tcp://"); });
-  // Templates leave variables empty. As a value, that would replace a list of origins with all origins.
+  // Templates leave variables empty. As a value, that would replace a list of origins with the default.
   std::erase_if(values, [](const auto& setting) {
     return setting_traits(setting.first).guard == SettingGuard::kAllowsOrigins &&
            setting.second.find_first_not_of(", ") == std::string::npos;

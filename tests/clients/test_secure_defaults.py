@@ -26,8 +26,10 @@ def list_triggers(server, origin):
     return raw_http.request(server.port, "POST", "/", b"{}", headers)
 
 
-def test_a_foreign_page_gets_the_dynamodb_api_only(server):
-    assert raw_http.call(server.port, "ListTables", {}, Origin=FOREIGN).status == 200
+def test_a_foreign_page_gets_only_health_checks(server):
+    assert raw_http.call(server.port, "ListTables", {}, Origin=FOREIGN).error_name() == "AccessDeniedException"
+    assert raw_http.call(server.port, "ListTables", {}, Host=f"db.example:{server.port}").status == 200
+    assert raw_http.request(server.port, "GET", "/", None, {"Origin": FOREIGN}).status == 200
     assert list_triggers(server, "http://localhost:3000").status == 200
     assert list_triggers(server, FOREIGN).error_name() == "AccessDeniedException"
 
@@ -44,6 +46,13 @@ def test_a_foreign_page_gets_the_dynamodb_api_only(server):
 
 def test_a_named_origin_may_use_triggers(own_server):
     assert list_triggers(own_server(args=["--cors", FOREIGN]), FOREIGN).status == 200
+
+
+def test_a_server_that_allows_all_pages_keeps_its_own_operations_local(own_server):
+    server = own_server(args=["--cors", "*"])
+    assert raw_http.call(server.port, "ListTables", {}, Origin=FOREIGN).headers["access-control-allow-origin"] == "*"
+    assert list_triggers(server, FOREIGN).error_name() == "AccessDeniedException"
+    assert list_triggers(server, "http://localhost:3000").status == 200
 
 
 def test_user_commands_need_the_token(own_server, tmp_path):

@@ -138,7 +138,7 @@ def test_health(server):
 
 def test_cross_origin_requests(server, table):
     answer = raw_http.call(server.port, "GetItem", {"TableName": table, "Key": KEY}, Origin="http://localhost:3000")
-    assert answer.status == 200 and answer.headers["access-control-allow-origin"] == "*"
+    assert answer.status == 200 and answer.headers["access-control-allow-origin"] == "http://localhost:3000"
     preflight = raw_http.request(
         server.port,
         "OPTIONS",

@@ -67,17 +67,13 @@ model::Result<SettingValues, std::string> inherited_settings(const Environment& 
   return values;
 }
 
-// Whether the list `value` allows a host or origin that `stored` does not. "*" allows all, and so does an empty list of origins.
+// Whether the list `value` may allow a host or origin that `stored` does not.
 bool allows_more(SettingGuard guard, const std::string& stored, const std::string& value) {
-  const auto allows_all = [&](const std::string& text, std::vector<std::string>& entries) {
-    set_origins(entries, text);
-    return entries.empty() && (guard == SettingGuard::kAllowsOrigins || text.find('*') != std::string::npos);
-  };
-  std::vector<std::string> before;
-  std::vector<std::string> after;
-  if (allows_all(stored, before)) return false;
-  return allows_all(value, after) ||
-         std::ranges::any_of(after, [&](const std::string& entry) { return std::ranges::count(before, entry) == 0; });
+  const auto before = model::comma_separated(stored);
+  const auto after = model::comma_separated(value);
+  if (std::ranges::count(before, "*") != 0) return false;
+  if (after.empty()) return guard == SettingGuard::kAllowsOrigins && !before.empty();
+  return std::ranges::any_of(after, [&](const std::string& entry) { return std::ranges::count(before, entry) == 0; });
 }
 
 // Whether `value` protects less than `stored`.
@@ -94,7 +90,7 @@ bool weakens(std::string_view name, const std::string& stored, const std::string
   return guard != SettingGuard::kUnguarded && allows_more(guard, stored, value);
 }
 
-// The default of a setting that weakens() knows. An empty text means off, and for cors all origins.
+// The default of a setting that weakens() knows. An empty text means off, or an empty list.
 std::string default_of_guard(std::string_view name) {
   const auto guarded_default = setting_traits(name).guarded_default;
   return guarded_default == nullptr ? std::string() : guarded_default();

@@ -313,8 +313,20 @@ TEST_F(GatewayTest, TooLargeBodiesAnswer413) {
   EXPECT_THAT(response.body, HasSubstr("__type"));
 }
 
-TEST_F(GatewayTest, BrowsersMayCall) {
+TEST_F(GatewayTest, OnlyLocalPagesMayCallByDefault) {
   start();
+  const auto local = post(R"({"Text":"a"})", std::string(kEcho) + "Origin: http://localhost:3000\r\n");
+  EXPECT_EQ(local.status, 200);
+  EXPECT_EQ(local.headers.at("access-control-allow-origin"), "http://localhost:3000");
+  const auto foreign = post(R"({"Text":"a"})", std::string(kEcho) + "Origin: https://a.example\r\n");
+  EXPECT_THAT(foreign.body, HasSubstr("--cors"));
+  EXPECT_FALSE(foreign.headers.contains("access-control-allow-origin"));
+}
+
+TEST_F(GatewayTest, BrowsersMayCall) {
+  GatewayOptions options;
+  options.pages.origins = {"*"};
+  start(options);
   const auto simple = post(R"({"Text":"a"})", std::string(kEcho) + "Origin: https://a.example\r\n");
   EXPECT_EQ(simple.headers.at("access-control-allow-origin"), "*");
   EXPECT_THAT(simple.headers.at("access-control-expose-headers"), HasSubstr("x-amzn-RequestId"));
@@ -334,7 +346,7 @@ TEST_F(GatewayTest, BrowsersMayCall) {
 
 TEST_F(GatewayTest, OriginsMayBeNamed) {
   GatewayOptions options;
-  options.cors_origins = {"https://a.example"};
+  options.pages.origins = {"https://a.example"};
   start(options);
   const auto named = post(R"({"Text":"a"})", std::string(kEcho) + "Origin: https://a.example\r\n");
   EXPECT_EQ(named.headers.at("access-control-allow-origin"), "https://a.example");

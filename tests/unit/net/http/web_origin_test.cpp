@@ -16,19 +16,46 @@ HttpRequest request_with(const std::map<std::string, std::string>& headers) {
   return request;
 }
 
-TEST(WebOrigin, OnlyLocalPagesAreTrustedByDefault) {
-  EXPECT_FALSE(is_from_foreign_page(request_with({}), {}));
+HttpRequest post_from(const std::string& origin) {
+  HttpRequest request = request_with({{"Origin", origin}});
+  request.method = Method::kPost;
+  return request;
+}
+
+TEST(WebOrigin, OnlyLocalPagesAreAdmittedByDefault) {
+  const PageRules pages;
+  EXPECT_TRUE(pages.admits(request_with({})));
   for (const char* origin : {"http://localhost:3000", "https://app.localhost", "http://127.0.0.1:8000", "http://[::1]:80"})
-    EXPECT_FALSE(is_from_foreign_page(request_with({{"Origin", origin}}), {})) << origin;
+    EXPECT_TRUE(pages.admits(post_from(origin))) << origin;
   for (const char* origin : {"https://a.example", "null", "", "http://localhost.a.example", "http://127.0.0.1.a.example",
                              "http://10.0.0.1", "http://[::2]", "http://["})
-    EXPECT_TRUE(is_from_foreign_page(request_with({{"Origin", origin}}), {})) << origin;
+    EXPECT_FALSE(pages.admits(post_from(origin))) << origin;
 }
 
 TEST(WebOrigin, NamedOriginsReplaceTheDefault) {
-  const std::vector<std::string> named{"https://a.example"};
-  EXPECT_FALSE(is_from_foreign_page(request_with({{"Origin", "https://a.example"}}), named));
-  EXPECT_TRUE(is_from_foreign_page(request_with({{"Origin", "http://localhost"}}), named));
+  const PageRules pages{.origins = {"https://a.example"}};
+  EXPECT_TRUE(pages.trusts(post_from("https://a.example")));
+  EXPECT_FALSE(pages.admits(post_from("http://localhost")));
+}
+
+TEST(WebOrigin, AnOpenServerTrustsNoMorePages) {
+  for (const PageRules& pages : {PageRules{.origins = {"*"}}, PageRules{.checks_signatures = true}}) {
+    EXPECT_TRUE(pages.is_open());
+    EXPECT_TRUE(pages.admits(post_from("https://a.example")));
+    EXPECT_FALSE(pages.trusts(post_from("https://a.example")));
+    EXPECT_TRUE(pages.trusts(post_from("http://localhost")));
+  }
+}
+
+TEST(WebOrigin, AGetUnderAnUnknownNameIsAdmittedOnlyFromOtherPrograms) {
+  const auto admits = [](const PageRules& pages, const char* agent) {
+    HttpRequest request = request_with({{"Host", "a.example:8000"}, {"User-Agent", agent}});
+    request.method = Method::kGet;
+    return pages.admits(request);
+  };
+  EXPECT_FALSE(admits({}, "Mozilla/5.0"));
+  EXPECT_TRUE(admits({}, "curl/7.88"));
+  EXPECT_TRUE(admits({.origins = {"http://a.example:8000"}}, "Mozilla/5.0"));
 }
 
 TEST(WebOrigin, OnlyTheServersOwnConsoleCountsAsIt) {
