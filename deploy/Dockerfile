@@ -1,4 +1,4 @@
-# Stator in a container: docker build -t stator -f deploy/Dockerfile . && docker run -p 8000:8000 stator
+# Stator in a container: docker build -t stator -f deploy/Dockerfile . && docker run -p 127.0.0.1:8000:8000 stator
 # What comes after `stator` are options of `stator serve`, or another command; DynamoDB Local's own options work too.
 # Nothing here needs BuildKit, which Debian 12's Docker does not use by default.
 FROM debian:12 AS build
@@ -19,7 +19,8 @@ RUN apt-get update \
 USER stator
 WORKDIR /var/lib/stator
 VOLUME /var/lib/stator
-ENV STATOR_HOST=0.0.0.0 STATOR_DATA_DIR=/var/lib/stator
+# The published ports decide who reaches a container, so the server need not ask for --auth.
+ENV STATOR_HOST=0.0.0.0 STATOR_ALLOW_OPEN=1 STATOR_DATA_DIR=/var/lib/stator
 EXPOSE 8000 8100 8200
 # The certificate is not checked: it need not name this address. STATOR_ADMIN_PORT may be a service's tcp:// address.
 HEALTHCHECK --interval=5s --start-period=30s \

@@ -213,7 +213,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "A paired region has weaker security settings than this one"
+          summary: "A node or a paired region has weak security settings"
           runbook: docs/runbook.md#statorweakprotections
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorweakprotections'
 

@@ -31,7 +31,15 @@ bool stands_alone(std::string_view word) {
   return word == "serve" || word == "--help" || word == "-h" || word == "--version";
 }
 
+// "-port=8000" is written too.
+const Flag* find_local_flag(std::string_view argument) {
+  const auto flag = std::ranges::find(kFlags, argument.substr(0, argument.find('=')), &Flag::theirs);
+  return flag == kFlags.end() ? nullptr : &*flag;
+}
+
 }  // namespace
+
+bool is_dynamodb_local_word(const std::string& argument) { return argument == "-jar" || find_local_flag(argument) != nullptr; }
 
 std::vector<std::string> rewrite_arguments(const std::vector<std::string>& arguments) {
   std::vector<std::string> out;
@@ -44,12 +52,9 @@ std::vector<std::string> rewrite_arguments(const std::vector<std::string>& argum
       continue;
     }
     if (argument.starts_with("-Djava.library.path=")) continue;
-    // "-port=8000" is written too.
     const size_t equals = argument.find('=');
-    const std::string_view name = std::string_view(argument).substr(0, equals);
-    const auto flag =
-        std::find_if(kFlags.begin(), kFlags.end(), [&](const Flag& f) { return f.theirs == name; });
-    if (flag == kFlags.end()) {
+    const Flag* flag = find_local_flag(argument);
+    if (flag == nullptr) {
       out.push_back(argument);
     } else if (!flag->ours.empty()) {
       std::string ours(flag->ours);

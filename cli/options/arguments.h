@@ -11,4 +11,7 @@ namespace stator::cli {
 // list whose first word is no subcommand means serve. What is not of the other server stays as it is.
 std::vector<std::string> rewrite_arguments(const std::vector<std::string>& arguments);
 
+// Whether a word is one that only DynamoDB Local's command line has.
+bool is_dynamodb_local_word(const std::string& argument);
+
 }  // namespace stator::cli

@@ -84,6 +84,7 @@ model::Result<ServeConfig, Message> read_config(const std::vector<std::string>& 
   config->prints_json = flags->json;
   config->exits_with_parent = flags->exits_with_parent;
   config->flags = flags->values;
+  if (std::ranges::any_of(arguments, is_dynamodb_local_word)) config->allows_open = true;
   if (!config->database_per_key && (config->separate_regions || config->database_idle_s != 0))
     return usage_error(std::string(config->separate_regions ? "separate-regions" : "database-idle-timeout") +
                        " needs database-per-key: give that too, or leave it out");

@@ -48,7 +48,7 @@ services:
   endpoint:
     image: haproxy:2.6
     command: [haproxy, -f, /run/config/haproxy.cfg]
-    environment: {FOLLOW_DNS: "1"}
+    environment: {FOLLOW_DNS: "1", BIND_ADDRESS: 0.0.0.0}
     volumes: ["./haproxy.cfg:/run/config/haproxy.cfg:ro"]
     ports: ["127.0.0.1:8000:8000"]
     depends_on: [stator-1, stator-2, stator-3]

@@ -8,16 +8,13 @@
 #include <thread>
 
 #include "net/link/link_identity.h"
+#include "server/serve/open_server.h"
 
 namespace stator::server {
 namespace {
 
 constexpr unsigned kDrainDelayDefault = 5;  // two failed health checks, at the usual interval of 2 s
 constexpr std::chrono::milliseconds kBusyClientsTimeout{250};
-
-bool serves_only_loopback(const ServeConfig& config) {
-  return config.host.starts_with("127.") || config.host == "localhost" || config.host == "::1";
-}
 
 }  // namespace
 
@@ -26,11 +23,6 @@ std::string advertised_url(const ServeConfig& config, uint16_t port) {
   const std::string& reached_at = config.cluster ? config.cluster->listen_host : config.region.listen_host;
   if (host.empty()) host = config.host == "0.0.0.0" || config.host == "::" ? reached_at : config.host;
   return (config.security.tls_cert.empty() ? "http://" : "https://") + net::to_string(net::LinkAddress{host, port});
-}
-
-void warn_of_open_doors(const ServeConfig& config, bool checks_signatures) {
-  if (!checks_signatures && !serves_only_loopback(config))
-    spdlog::warn("whoever reaches this server can read and change all data host={} close_with=\"--auth on\"", config.host);
 }
 
 unsigned drain_delay_seconds(const ServeConfig& config) {

@@ -15,9 +15,6 @@ namespace stator::server {
 // The URL of one of this node's ports, for the other nodes of its cluster or for other regions.
 std::string advertised_url(const ServeConfig& config, uint16_t port);
 
-// Says what is open, and how it is closed.
-void warn_of_open_doors(const ServeConfig& config, bool checks_signatures);
-
 // Seconds between SIGTERM and the closing of the port. Only a node that may be behind a load balancer waits by default.
 unsigned drain_delay_seconds(const ServeConfig& config);
 

@@ -17,8 +17,8 @@
 #include "os/random.h"
 #include "server/output/terminal.h"
 #include "server/serve/banner.h"
-#include "server/serve/client_traffic.h"
 #include "server/serve/database_pool.h"
+#include "server/serve/open_server.h"
 #include "server/serve/server_log.h"
 #include "server/serve/server_plan.h"
 #include "server/serve/server_ports.h"
@@ -274,7 +274,7 @@ int serve_database_per_key(ServeConfig config, std::string_view version, std::st
   access.ready = true;
   publish_ports(config, (*port)->port(), **admin, instance);
   record.add_addresses(local_url(config, (*port)->port()), local_url(config, admin_port), instance);
-  warn_of_open_doors(config, false);
+  warn_if_open(config);
   print_banner(config, false, version, (*port)->port(), admin_port);
   wait_for_server_stop([] {});
   access.ready = false;

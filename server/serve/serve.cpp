@@ -37,6 +37,7 @@
 #include "server/serve/client_traffic.h"
 #include "server/serve/console_peers.h"
 #include "server/serve/node_setup.h"
+#include "server/serve/open_server.h"
 #include "server/serve/redaction.h"
 #include "server/serve/replace_store.h"
 #include "server/serve/replaced_cluster.h"
@@ -171,6 +172,9 @@ class ServerProcess {
     if (replaced_ == StoreReplaced::kStopped) return {};
     if (replaced_ == StoreReplaced::kWiped) metrics_.storage_damage_total.Increment();  // it was met before this start
     const bool is_new = !config_.in_memory && !has_format_file();
+    if (is_new && replaced_ == StoreReplaced::kSound) {
+      if (Step checked = check_new_folder_is_not_open(config_); !checked) return checked;
+    }
     Step started = start_node();
     if (is_new && has_format_file()) storage::hide_from_git(config_.data_dir);
     if (!started) return started;
@@ -409,7 +413,7 @@ class ServerProcess {
     publish_ports(config_, api_->port(), *admin_, instance_);
     record_.add_addresses(local_url(config_, api_->port()), local_url(config_, admin_->port()), instance_);
     serving_ = node_.get();  // last, so that commands recognize a node as soon as it is ready
-    warn_of_open_doors(config_, guard_.required());
+    warn_if_open(config_);
     print_banner(config_, access_.auth, version_, api_->port(), admin_->port());
     return {};
   }
@@ -449,7 +453,7 @@ class ServerProcess {
   net::AccessGuard guard_{access_.auth, audit_};
   std::optional<RequirementKeeper> keeper_;
   ServerReloads reloads_;
-  ServerHealth health_{{serving_, running_, tests_, keeper_, guard_, reloads_, watchdog_}};
+  ServerHealth health_{{config_, serving_, running_, tests_, keeper_, guard_, reloads_, watchdog_}};
   std::optional<AccessState> users_;
   actors::HomeThread home_;
   actors::NodeOptions node_options_ = node_options_of(config_, plan_);

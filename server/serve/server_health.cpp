@@ -8,6 +8,7 @@
 #include "net/admin/cluster_document.h"
 #include "net/admin/problems_json.h"
 #include "net/http/query_string.h"
+#include "server/serve/open_server.h"
 
 namespace stator::server {
 namespace {
@@ -94,6 +95,7 @@ monitoring::Problems ServerHealth::problems() const {
     problems.push_back(make_problem(ProblemKind::kNotServing, subject, subject + why));
   }
   if (const net::HttpServer* api = api_) add_connection_limit(*api, subject, problems);
+  if (auto open = open_server_problem(parts_.config, subject); open && !too_weak) problems.push_back(std::move(*open));
   parts_.reloads.add_problems(subject, problems);
   add_unopened_secrets(parts_.guard, subject, problems);
   return problems;

@@ -13,6 +13,7 @@
 #include "server/serve/server_reloads.h"
 #include "server/serve/test_services.h"
 #include "server/serve/watchdog.h"
+#include "server/settings/config.h"
 
 namespace stator::server {
 
@@ -20,6 +21,7 @@ class ServerHealth {
  public:
   // All outlive this. `keeper` is set before either node is.
   struct Parts {
+    const ServeConfig& config;
     const std::atomic<const actors::Node*>& serving;  // null unless clients may come
     const std::atomic<const actors::Node*>& running;  // also set while the node drains
     const TestServices& tests;

@@ -8,6 +8,7 @@
 #include <array>
 #include <utility>
 
+#include "server/serve/open_server.h"
 #include "server/settings/admin_tokens.h"
 #include "server/settings/master_key_source.h"
 #include "server/settings/protection_settings.h"
@@ -16,8 +17,6 @@
 
 namespace stator::server {
 namespace {
-
-bool is_this_machine(std::string_view host) { return host.starts_with("127.") || host == "::1" || host == "localhost"; }
 
 // Stator's own settings, and whatever gives the server its credentials for AWS or for a store of secrets.
 bool is_secret_variable(std::string_view name) {
@@ -55,7 +54,7 @@ model::Result<net::AdminAccess, std::string> admin_access(const ServeConfig& con
     access.token = std::make_shared<net::AdminToken>(security.admin_token_file);
     if (!security.metrics_token_file.empty())
       access.metrics_token = std::make_shared<net::AdminToken>(security.metrics_token_file);
-  } else if (!is_this_machine(config.host)) {
+  } else if (!serves_only_loopback(config)) {
     spdlog::warn("anybody who reaches {} can read /metrics and /cluster: --admin-token-file asks for a token", config.host);
   }
   if (security.tls_cert.empty()) return access;

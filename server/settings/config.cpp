@@ -238,8 +238,8 @@ constexpr char kHidden[] = "";
 // THE list: the flag is --name, the variable STATOR_NAME, the TOML key name. After a change, run cli/command_reference.py and
 // cli/settings_reference.py, which write the manual's tables, the man page and stator.toml from it.
 constexpr std::array kSettings{
-    Setting{"host", "STATOR_HOST", "HOST", "Network", "Address of the API and the admin port; 0.0.0.0: all [127.0.0.1]",
-            set_host, kOwn, {.scope = kSharedIfGiven}},
+    Setting{"host", "STATOR_HOST", "HOST", "Network",
+            "Address of the API and the admin port; 0.0.0.0: all; beyond loopback, also give --auth [127.0.0.1]", set_host, kOwn, {.scope = kSharedIfGiven}},
     Setting{"port", "STATOR_PORT", "PORT", "Network", "Port of the DynamoDB API; 0 picks a free one [8000]", set_port, kOwn,
             {.scope = kLauncherFlag}},
     Setting{"admin-port", "STATOR_ADMIN_PORT", "PORT", "Network",
@@ -288,6 +288,9 @@ constexpr std::array kSettings{
     Setting{"auth", "STATOR_AUTH", "on|off", "Security", "on or off: accept only signed requests that policies allow [off]",
             [](Draft& config, std::string_view text) { return set_auth(config.access, text); }, kEnforced,
             {.regions_inherit = true}},
+    // The image sets this. STATOR_AUTH=off would override a configuration file that turns authentication on.
+    Setting{"allow-open", "STATOR_ALLOW_OPEN", kSwitch, kHidden, "Listen beyond loopback although --auth is not given",
+            [](Draft& config, std::string_view text) { return set_switch(config.allows_open, text); }, kOwn, {.scope = kPerNode}},
     Setting{"audit", "STATOR_AUDIT", "LEVEL", "Security",
             "What the audit log records: off, refused, changes or all [refused]",
             [](Draft& config, std::string_view text) { return set_audit(config.access, text); }, kEnforced,

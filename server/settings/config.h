@@ -108,6 +108,7 @@ struct ServeConfig {
   bool test_power_loss = false;           // SIGKILL loses what was not synced (storage/files/env_unsynced.h)
   std::string config_file;                // that the settings were read from; empty: none
   AccessConfig access;
+  bool allows_open = false;               // a new folder may listen beyond loopback although no setting names auth
   SecurityConfig security;
   model::WeakenedProtections weakened;    // by the command line alone
   RegionConfig region;

@@ -68,7 +68,7 @@ struct Setting {
   const char* name;  // the flag without its dashes, and the TOML key
   const char* variable;
   const char* value_name;  // in help, as PORT in "--port PORT"; empty if the flag takes no value
-  const char* heading;     // in help; empty for the settings of our own tests
+  const char* heading;     // in help; empty for the settings of our own tests and packages
   const char* help;
   SettingError (*set)(ConfigDraft&, std::string_view);
   SettingAgreement agreement;

@@ -52,7 +52,7 @@ def balancer(places: Sequence[Place], **environment: str) -> Iterator[Balancer]:
     with tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1", 0)) as listener:
         admin_socket, file = pathlib.Path(folder, "admin"), pathlib.Path(folder, "haproxy.cfg")
         text = re.sub(r"  server .*\n", "", (ROOT / "deploy/cluster/haproxy.cfg").read_text())
-        text = text.replace("bind :8000", f"bind fd@{listener.fileno()}")
+        text = re.sub(r"(?m)^  bind .*", f"  bind fd@{listener.fileno()}", text)
         text = text.replace("maxconn 8000", f"maxconn 200\n  stats socket {admin_socket}")
         servers = [f"  server {number} {one.host}:{one.port} port {one.admin_port}\n" for number, one in enumerate(places, 1)]
         file.write_text(text + "".join(servers))

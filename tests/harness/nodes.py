@@ -110,7 +110,7 @@ class Nodes(BaseCluster):
         with open(self.log_path(number), "ab") as log:
             self.processes[number] = subprocess.Popen(
                 self.command(number), stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
-                env=(self.env or os.environ) | {"STATOR_DRAIN_DELAY": "0"} | place.environment,
+                env=(self.env or os.environ) | {"STATOR_DRAIN_DELAY": "0", "STATOR_ALLOW_OPEN": "1"} | place.environment,
             )
         self.down.discard(number)
 
