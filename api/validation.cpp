@@ -108,9 +108,10 @@ size_t entries_max(const Shape& shape) {
 class Walk {
  public:
   // False: a SerializationException was found, and error() is it.
-  bool structure(const Shape& shape, const json::Value& value);
+  bool structure(const Shape& shape, const json::Value& value, bool is_nested);
 
   bool violated() const { return violated_; }
+  bool has_foreign_fields() const { return has_foreign_fields_; }
   std::string_view refused() const { return refused_; }
   const std::string& too_long() const { return too_long_; }
   Error&& error() { return std::move(*error_); }
@@ -149,6 +150,7 @@ class Walk {
   }
 
   bool violated_ = false;
+  bool has_foreign_fields_ = false;
   std::string_view refused_;
   std::string_view member_;  // the last one that was entered
   size_t entries_ = 0;       // of the lists and maps that entries_max() limits
@@ -163,24 +165,26 @@ bool Walk::expect_object(const Shape& shape, const json::Value& value, Place pla
   return fail(std::string(place == Place::kMember ? kUnexpectedField : kUnexpectedValue));
 }
 
-bool Walk::structure(const Shape& shape, const json::Value& value) {
+bool Walk::structure(const Shape& shape, const json::Value& value, bool is_nested) {
   const auto members = shape.members();
   STATOR_ASSERT(members.size() <= 64, "a structure's members fit a bit mask");
   uint64_t seen = 0;
   for (const auto& [name, field] : json::object_of(value)) {
-    for (size_t i = 0; i < members.size(); ++i) {
-      const Member& member = members[i];
-      if (member.name != name) continue;
-      if (field.is_null()) break;  // as if it were absent
-      if ((seen >> i & 1) != 0) return fail_twice(name);
-      seen |= uint64_t{1} << i;
-      member_ = member.name;
-      if (!this->value(*member.shape, field, Place::kMember)) return false;
-      const bool refused = member.support == Support::kRefused ||
-                           (member.support == Support::kOffOnly && !says_off(*member.shape, field));
-      if (refused && refused_.empty()) refused_ = member.name;
-      break;
+    if (field.is_null()) continue;  // as if it were absent
+    size_t i = 0;
+    while (i < members.size() && members[i].name != name) ++i;
+    if (i == members.size()) {
+      has_foreign_fields_ = has_foreign_fields_ || is_nested;
+      continue;
     }
+    const Member& member = members[i];
+    if ((seen >> i & 1) != 0) return fail_twice(name);
+    seen |= uint64_t{1} << i;
+    member_ = member.name;
+    if (!this->value(*member.shape, field, Place::kMember)) return false;
+    const bool refused =
+        member.support == Support::kRefused || (member.support == Support::kOffOnly && !says_off(*member.shape, field));
+    if (refused && refused_.empty()) refused_ = member.name;
   }
   for (size_t i = 0; i < members.size(); ++i) {
     if (members[i].presence == kRequired && (seen >> i & 1) == 0) violated_ = true;
@@ -191,7 +195,7 @@ bool Walk::structure(const Shape& shape, const json::Value& value) {
 bool Walk::value(const Shape& shape, const json::Value& value, Place place) {
   switch (shape.type) {
     case ShapeType::kStructure:
-      return expect_object(shape, value, place) && structure(shape, value);
+      return expect_object(shape, value, place) && structure(shape, value, true);
     case ShapeType::kAttributeValue:
       return attribute_value(value, place);
     case ShapeType::kList:
@@ -367,10 +371,11 @@ bool Walk::blob(const json::Value& value) {
 
 }  // namespace
 
-Result<void> validate(const Shape& input, const json::Value& body, Quoting quoting) {
+Result<void> validate(const Shape& input, const json::Value& body, Quoting quoting, bool* has_foreign_fields) {
   STATOR_ASSERT(input.type == ShapeType::kStructure && body.is_object(), "requests are structures");
   Walk walk;
-  if (!walk.structure(input, body)) return Failure(walk.error());
+  if (!walk.structure(input, body, false)) return Failure(walk.error());
+  if (has_foreign_fields != nullptr) *has_foreign_fields = walk.has_foreign_fields();
   if (walk.violated()) return validation_error(ErrorCause::kConstraint, report_violations(input, body, quoting));
   if (!walk.too_long().empty()) return validation_error(walk.too_long());
   if (!walk.refused().empty()) return not_implemented_yet(walk.refused());

@@ -29,8 +29,9 @@ enum class Quoting : uint8_t { kValues, kNone };
 
 // Requires a structure and an object. Afterwards every member that is there and not null is of its shape's
 // type and within its bounds, and all required ones are there; only attribute values may still have wrong
-// contents (item_reader.h).
-Result<void> validate(const Shape& input, const json::Value& body, Quoting quoting = Quoting::kValues);
+// contents (item_reader.h). Sets `*has_foreign_fields` to whether a nested structure has a field that its shape lacks.
+Result<void> validate(const Shape& input, const json::Value& body, Quoting quoting = Quoting::kValues,
+                      bool* has_foreign_fields = nullptr);
 
 // The integer that a JSON number stands for where the model has an integer: the service cuts fractions off.
 // Requires a number. False where it does not fit.

@@ -9,6 +9,7 @@
 #include "cluster/metadata/document_room.h"
 #include "cluster/metadata/entry_room.h"
 #include "cluster/metadata/document_formats.h"
+#include "cluster/metadata/ended_policies.h"
 #include "cluster/metadata/forgotten_streams.h"
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/metadata_plan.h"
@@ -412,6 +413,7 @@ void MetadataMachine::take(const Command& command, api::Effects& effects, raft::
     for (model::DocumentChange& document : effects.documents) body_->changes.push_back(put(std::move(document)));
   }
   record_forgotten_streams(*proposed_, body_->changes);
+  delete_ended_policies(*proposed_, body_->changes);
   if (command.id) {
     body_->request_id = command.id;
     if (const auto* answer = std::get_if<api::StaticAnswer>(&effects.answer)) {

@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from harness import tables
+from harness import raw_http, tables
 from harness.access import Access, allow, deny, table_arn
 from harness.server import Server
 from harness.waiting import wait_until
@@ -66,6 +66,28 @@ def test_statements_are_limited_by_the_key_that_they_write(guarded, more):
             assert code(client.execute_statement, **statement) == DENIED
             assert code(client.batch_execute_statement, Statements=[statement]) == DENIED
             assert code(client.execute_transaction, TransactStatements=[statement]) == DENIED
+
+
+@pytest.mark.parametrize("effect", ["Allow", "Deny"])
+def test_a_select_that_scans_is_limited_by_keys_too(guarded, effect):
+    own = allow("dynamodb:PartiQLSelect", Condition={"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": ["alice"]}})
+    others = allow("dynamodb:PartiQLSelect", Condition={"ForAnyValue:StringEquals": {"dynamodb:LeadingKeys": ["bob"]}})
+    statements = [own] if effect == "Allow" else [allow("dynamodb:PartiQLSelect"), others | {"Effect": "Deny"}]
+    client = guarded.client(guarded.user(tables.unique_name("alice"), statements))
+    with tables.temporary(guarded.root) as table:
+        assert client.execute_statement(Statement=f"SELECT * FROM \"{table}\" WHERE pk = 'alice'")["Items"] == []
+        for where in ("", "WHERE pk = 'alice' OR n = 1", "WHERE begins_with(pk, 'b')"):
+            assert code(client.execute_statement, Statement=f'SELECT * FROM "{table}" {where}') == DENIED
+
+
+def test_a_nested_structure_has_only_its_own_fields(own_server):
+    """ImportTable gives its parameters to the reader of CreateTable, whose further fields need further rights."""
+    server = own_server()
+    table = {"TableName": "loaded", "BillingMode": "PAY_PER_REQUEST", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}]}
+    table["AttributeDefinitions"] = [{"AttributeName": "pk", "AttributeType": "S"}]
+    foreign = {"ResourcePolicy": "no policy", "Tags": 7, "DeletionProtectionEnabled": True}
+    request = {"S3BucketSource": {"S3Bucket": "missing"}, "InputFormat": "CSV", "TableCreationParameters": table | foreign}
+    assert raw_http.call(server.port, "ImportTable", request).json()["ImportTableDescription"]["TableCreationParameters"] == table
 
 
 def test_the_item_of_a_failed_condition_counts_as_a_return_value(guarded):

@@ -45,14 +45,19 @@ Naming naming_of(const Statement& statement, const Caller* caller) {
 
 // A search or a bulk put may touch any item, but has none of DynamoDB's condition keys, and ForAllValues holds for a missing key.
 // So a grant with such a condition does not cover them (Developer Guide, vector indexes, "Security and access control"), and a
-// denial of some keys or attributes does.
+// denial of some keys or attributes does. A SELECT that scans may read any key too.
 bool condition_holds(const Condition& condition, const Statement& statement, const Question& question) {
   const std::string_view key = condition.key();
+  const bool tests_item_keys = key == "dynamodb:leadingkeys" || (key.starts_with("dynamodb:") && key.ends_with("partitionkeyvalues"));
   const auto is_action = [&](std::string_view action) { return model::equals_ignoring_case(question.action, action); };
   if (key.starts_with("dynamodb:") && (is_action("dynamodb:SearchVectors") || is_action("dynamodb:BulkPutItems"))) {
     if (!statement.denies) return false;
-    if (key == "dynamodb:leadingkeys" || key == "dynamodb:attributes" || key.ends_with("partitionkeyvalues")) return true;
+    if (tests_item_keys || key == "dynamodb:attributes") return true;
     if (key == "dynamodb:select" && is_action("dynamodb:SearchVectors")) return true;
+  }
+  if (tests_item_keys && is_action("dynamodb:PartiQLSelect")) {
+    const ContextValues scans = question.context.look_up("dynamodb:fulltablescan");
+    if (std::ranges::count(scans.values, "true") != 0) return statement.denies;
   }
   return condition.holds(question.context);
 }

@@ -1,0 +1,49 @@
+// The recursion follows the shape, so its depth is bounded. Attribute values are copied as they are.
+#include "api/foreign_fields.h"
+
+#include <algorithm>
+
+namespace stator::api {
+namespace {
+
+void copy_by_shape(const Shape& shape, const json::Value& value, json::Writer& out);
+
+void copy_structure(const Shape& shape, const json::Value& value, bool keeps_unknown, json::Writer& out) {
+  const auto members = shape.members();
+  out.begin_object();
+  for (const auto& [name, field] : json::object_of(value)) {
+    if (const auto member = std::ranges::find(members, name, &Member::name); member != members.end()) {
+      copy_by_shape(*member->shape, field, out.key(name));
+    } else if (keeps_unknown) {
+      out.key(name).raw(simdjson::minify(field));
+    }
+  }
+  out.end_object();
+}
+
+void copy_by_shape(const Shape& shape, const json::Value& value, json::Writer& out) {
+  if (shape.type == ShapeType::kStructure && value.is_object()) {
+    copy_structure(shape, value, false, out);
+  } else if (shape.type == ShapeType::kMap && value.is_object()) {
+    out.begin_object();
+    for (const auto& [key, element] : json::object_of(value)) copy_by_shape(*shape.element, element, out.key(key));
+    out.end_object();
+  } else if (shape.type == ShapeType::kList && value.is_array()) {
+    out.begin_array();
+    for (const json::Value element : json::array_of(value)) copy_by_shape(*shape.element, element, out);
+    out.end_array();
+  } else {
+    out.raw(simdjson::minify(value));
+  }
+}
+
+}  // namespace
+
+std::string without_foreign_fields(const Shape& input, const json::Value& body) {
+  std::string text;
+  json::Writer out(text);
+  copy_structure(input, body, true, out);
+  return text;
+}
+
+}  // namespace stator::api
