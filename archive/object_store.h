@@ -19,6 +19,12 @@ using Failure = storage::Failure;
 
 class DiskBudget;
 
+// What a request asks of the bucket that it names. An empty field asks nothing.
+struct BucketTerms {
+  std::string owner = {};       // the account that has to own the bucket
+  std::string encryption = {};  // how the store has to encrypt new objects, as "AES256"
+};
+
 class ObjectStore {
  public:
   virtual ~ObjectStore() = default;
@@ -52,6 +58,8 @@ class ObjectStore {
   virtual void stop() {}
   // A store that writes files takes their room from `budget`. Call it before any thread writes.
   virtual void use_budget(const std::shared_ptr<DiskBudget>& /*budget*/) {}
+  // A service that speaks S3 is sent `terms` with each request, and enforces them. Call it before any thread uses the store.
+  virtual void use_terms(const BucketTerms& /*terms*/) {}
 
  protected:
   // Implements list() for a store that overrides visit_names().

@@ -93,6 +93,7 @@ Result<std::shared_ptr<ObjectStore>> open_restricted(Buckets& buckets, BucketRul
   auto store = buckets.open(transfer.bucket);
   if (!store) return store;
   (*store)->use_budget(rules.disk);
+  (*store)->use_terms(transfer.terms);
   return std::shared_ptr<ObjectStore>(
       std::make_shared<RestrictedBucket>(std::move(*store), std::move(rules), std::move(transfer)));
 }

@@ -23,6 +23,7 @@ struct Transfer {
   Direction direction = Direction::kExport;
   std::string table, bucket;
   std::string requester;  // api/operations/shared/requester.h
+  BucketTerms terms = {};
 };
 
 // An empty function allows everything.

@@ -84,10 +84,9 @@ Result<void> check_no_object_is_hidden(const net::HttpReply& page, const std::ve
   return {};
 }
 
-Result<void> visit_keys(S3Client& client, const std::string& bucket, const std::string& prefix, std::optional<S3Parameter> start,
+Result<void> visit_keys(S3Client& client, S3Request request, const std::string& prefix, std::optional<S3Parameter> start,
                         const ObjectStore::NameVisitor& visit) {
   while (true) {
-    S3Request request{.operation = "ListObjectsV2", .method = "GET", .bucket = bucket};
     // XML cannot carry every character of a key.
     request.query = {{"encoding-type", "url"}, {"list-type", "2"}, {"prefix", prefix}};
     if (start) request.query.push_back(*start);
@@ -97,7 +96,7 @@ Result<void> visit_keys(S3Client& client, const std::string& bucket, const std::
       return Failure(storage::Error{storage::ErrorCode::kIo,
                                     std::string("The object store's answer to ListObjectsV2 makes no sense: ") + why +
                                         "; check that --s3-endpoint is the address of an S3-compatible service",
-                                    std::string(kS3Scheme) + bucket});
+                                    std::string(kS3Scheme) + request.bucket});
     };
     const std::string more = xml_text(page->body, "IsTruncated");
     if (more != "true" && more != "false") return wrong("it does not say whether that is all");
@@ -135,26 +134,31 @@ S3Store::S3Store(std::shared_ptr<S3Client> client, S3Place place)
       bucket_(std::move(place.bucket)),
       prefix_(place.prefix.empty() ? std::string() : std::move(place.prefix) + "/") {}
 
+S3Request S3Store::request_for(std::string_view operation, std::string_view method, std::string key) const {
+  S3Request request{.operation = operation, .method = method, .bucket = bucket_, .key = std::move(key)};
+  if (!terms_.owner.empty()) request.headers.emplace_back("x-amz-expected-bucket-owner", terms_.owner);
+  return request;
+}
+
 Result<void> S3Store::put(const std::string& name, std::string_view bytes) {
   const auto done = put_for_etag(name, bytes);
   return done ? Result<void>() : Failure(done.error());
 }
 
 Result<std::string> S3Store::put_for_etag(const std::string& name, std::string_view bytes) {
+  S3Request request = request_for("PutObject", "PUT", prefix_ + name);
+  request.body = bytes;
   // A bucket whose objects are locked for some time takes none without content-md5 (API_PutObject).
-  auto done = client_->call({.operation = "PutObject",
-                             .method = "PUT",
-                             .bucket = bucket_,
-                             .key = prefix_ + name,
-                             .headers = {{"content-md5", api::json::base64(model::view_of(model::md5({bytes})))}},
-                             .body = bytes});
+  request.headers.emplace_back("content-md5", api::json::base64(model::view_of(model::md5({bytes}))));
+  if (!terms_.encryption.empty()) request.headers.emplace_back("x-amz-server-side-encryption", terms_.encryption);
+  auto done = client_->call(request);
   if (!done) return failed(std::move(done).error());
   std::erase(done->etag, '"');
   return std::move(done->etag);
 }
 
 Result<std::string> S3Store::get(const std::string& name) const {
-  auto done = client_->call({.operation = "GetObject", .method = "GET", .bucket = bucket_, .key = prefix_ + name});
+  auto done = client_->call(request_for("GetObject", "GET", prefix_ + name));
   return done ? Result<std::string>(std::move(done->body)) : failed(std::move(done).error());
 }
 
@@ -167,8 +171,8 @@ Result<void> S3Store::read(const std::string& name, const Take& take) const {
   std::optional<uint64_t> total;
   // A store may send less than was asked for, so only the size that it states tells where the object ends.
   for (uint64_t from = 0; !total || from < *total;) {
-    S3Request request{.operation = "GetObject", .method = "GET", .bucket = bucket_, .key = prefix_ + name};
-    request.headers = {{"range", "bytes=" + std::to_string(from) + "-" + std::to_string(from + kS3PieceBytes - 1)}};
+    S3Request request = request_for("GetObject", "GET", prefix_ + name);
+    request.headers.emplace_back("range", "bytes=" + std::to_string(from) + "-" + std::to_string(from + kS3PieceBytes - 1));
     // A weak ETag never satisfies If-Match (RFC 9110, 13.1.1).
     if (!version.empty() && !version.starts_with("W/")) request.headers.emplace_back("if-match", version);
     const auto piece = client_->call(request);
@@ -195,7 +199,8 @@ Result<std::vector<std::string>> S3Store::list(const std::string& prefix) const 
 Result<void> S3Store::visit_names(const std::string& prefix, const NameVisitor& visit) const {
   const std::string whole = prefix_ + prefix, folder = whole + "/";
   bool has_folder = false, has_sibling = false, more = true;
-  auto listed = visit_keys(*client_, bucket_, whole, std::nullopt, [&](const std::string& key) {
+  const S3Request listing = request_for("ListObjectsV2", "GET", {});
+  auto listed = visit_keys(*client_, listing, whole, std::nullopt, [&](const std::string& key) {
     if (key != whole) (key.starts_with(folder) ? has_folder : has_sibling) = true;
     more = visit(key.substr(prefix_.size()));
     return more;
@@ -203,13 +208,13 @@ Result<void> S3Store::visit_names(const std::string& prefix, const NameVisitor& 
   if (!listed || !more || !has_folder || has_sibling || whole.empty() || whole.ends_with('/')) return listed;
   // If the prefix "a" names a folder and a page ends in it, SeaweedFS leaves out siblings such as "ab". It lists them after "a".
   // Other stores begin with the folder again, which ends this listing.
-  return visit_keys(*client_, bucket_, whole, S3Parameter{"start-after", whole}, [&](const std::string& key) {
+  return visit_keys(*client_, listing, whole, S3Parameter{"start-after", whole}, [&](const std::string& key) {
     return key == whole || key == folder || (!key.starts_with(folder) && visit(key.substr(prefix_.size())));
   });
 }
 
 Result<void> S3Store::remove(const std::string& name) {
-  auto done = client_->call({.operation = "DeleteObject", .method = "DELETE", .bucket = bucket_, .key = prefix_ + name});
+  auto done = client_->call(request_for("DeleteObject", "DELETE", prefix_ + name));
   if (done || done.error().code == "NoSuchKey") return {};
   return failed(std::move(done).error());
 }

@@ -35,11 +35,16 @@ class S3Store final : public ObjectStore {
   Result<void> visit_names(const std::string& prefix, const NameVisitor& visit) const override;
   Result<void> remove(const std::string& name) override;
   void stop() override { client_->stop(); }
+  void use_terms(const BucketTerms& terms) override { terms_ = terms; }
 
  private:
+  // A request for an object, or for the bucket itself if `key` is empty.
+  S3Request request_for(std::string_view operation, std::string_view method, std::string key) const;
+
   const std::shared_ptr<S3Client> client_;
   const std::string bucket_;
   const std::string prefix_;  // of all keys; empty or ends with '/'
+  BucketTerms terms_;
 };
 
 }  // namespace stator::archive

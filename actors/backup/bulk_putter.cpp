@@ -11,9 +11,9 @@
 
 #include "actors/backup/bulk_exchange.h"
 #include "actors/backup/job_errors.h"
+#include "actors/backup/locked_tables.h"
 #include "api/imports/encoding.h"
 #include "api/internal/bulk_report.h"
-#include "api/operations/shared/encryption_keys.h"
 #include "archive/bulk_input.h"
 #include "archive/bulk_output.h"
 #include "cluster/metadata/state_view.h"
@@ -64,7 +64,8 @@ class BulkPutter {
   bool interrupted();
   ArchiveResult<void> check_rights();
   archive::Transfer transfer(Direction direction, const std::string& bucket) const {
-    return {direction, record_.table, bucket, record_.requester};
+    const archive::BucketTerms output{record_.output.owner, record_.output_encryption}, input{record_.input.owner};
+    return {direction, record_.table, bucket, record_.requester, direction == Direction::kBulkOutput ? output : input};
   }
   bool failed() const { return !progress_.failure_code.empty(); }
   ArchiveResult<void> fail(std::string_view code, std::string_view message);
@@ -144,8 +145,8 @@ bool BulkPutter::interrupted() {
       (void)fail("DynamoDBResourceNotFoundException", "Table " + record_.table + " was deleted");
     } else if (table->global()) {
       (void)fail("ResourceInUseException", "Table " + record_.table + " has become a global table");
-    } else if (api::locked_by(tables, *table)) {
-      (void)fail("KmsDisabledException", "The encryption key of table " + record_.table + " is not enabled");
+    } else if (const auto locked = failure_if_locked(*state, record_.table, record_.uuid)) {
+      (void)fail(locked->code, locked->message);
     } else {
       schema_ = table->key;
     }

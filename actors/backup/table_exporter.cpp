@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/backup/job_errors.h"
+#include "actors/backup/locked_tables.h"
 #include "actors/backup/restore_place.h"
 #include "actors/runtime/clock.h"
 #include "cluster/metadata/state_view.h"
@@ -120,9 +121,9 @@ archive::Result<api::ExportOutcome> TableExporter::write(uint32_t attempt) {
                                            "start the server with --s3-endpoint file:///DIR or the URL of an object store",
                                            {}});
   }
-  const auto bucket =
-      archive::open_restricted(*client_.services().buckets, client_.services().bucket_rules,
-                               {archive::Transfer::Direction::kExport, record_.table, record_.bucket, record_.requester});
+  const archive::BucketTerms terms{record_.owner, record_.encryption};
+  const auto bucket = open_while_unlocked(
+      client_, {archive::Transfer::Direction::kExport, record_.table, record_.bucket, record_.requester, terms}, record_.uuid);
   if (!bucket) return storage::Failure(bucket.error());
   archive::ExportFiles files(**bucket, record_, [&] { return check_latest_attempt(client_, record_.id, attempt); });
   auto outcome = write_files(files, time, attempt);
@@ -162,7 +163,8 @@ ArchiveResult<void> TableExporter::run() {
     const storage::Error& error = written.error();
     if (client_.stopping() || error.code == storage::ErrorCode::kClosed) return archive_failure(error);
     const ErrorPlace place = bucket_failed_ ? ErrorPlace::kBucket : ErrorPlace::kCluster;
-    const auto failure = failure_of_job(error, place, {failures_, record_.outcome.bytes});
+    auto failure = failure_if_locked(*client_.node().state(), record_.table, record_.uuid);
+    if (!failure) failure = failure_of_job(error, place, {failures_, record_.outcome.bytes});
     if (!failure) return archive_failure(error);
     outcome.failure_code = failure->code;
     outcome.failure_message = failure->message;

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 
+#include "actors/backup/locked_tables.h"
 #include "api/item_rules.h"
 #include "api/json_fields.h"
 #include "api/operations/items/index_changes.h"
@@ -132,9 +133,9 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
 }
 
 archive::Result<void> TableImporter::list() {
-  const auto bucket =
-      archive::open_restricted(*client_.services().buckets, client_.services().bucket_rules,
-                               {archive::Transfer::Direction::kImport, record_.table, record_.bucket, record_.requester});
+  const archive::BucketTerms terms{record_.owner};
+  const auto bucket = open_while_unlocked(
+      client_, {archive::Transfer::Direction::kImport, record_.table, record_.bucket, record_.requester, terms}, table_.uuid);
   if (!bucket) return storage::Failure(bucket.error());
   auto keys = (*bucket)->list(record_.prefix);
   if (!keys) return storage::Failure(keys.error());
@@ -167,7 +168,8 @@ void TableImporter::save_errors(const std::function<bool()>& has_archive) {
 }
 
 ArchiveResult<void> TableImporter::fail_or_wait(const ArchiveError& error, ErrorPlace place) {
-  const auto failure = failure_of_job(error, place, {failures_, record_.outcome.bytes});
+  auto failure = failure_if_locked(*client_.node().state(), table_.name, table_.uuid);
+  if (!failure) failure = failure_of_job(error, place, {failures_, record_.outcome.bytes});
   if (!failure || client_.stopping()) return ArchiveFailure(error);
   record_.outcome.failure_code = failure->code;
   record_.outcome.failure_message = failure->message;

@@ -20,6 +20,7 @@ class MockAws:
         self.objects = {}  # by BUCKET/KEY
         self.refuse = lambda method, name: None  # may return an error() for an object
         self.signers = []  # the access keys of requests for S3
+        self.requests = []  # the method, the path and the headers of each request
         self.assumed = []  # the access key and the parameters of each request for STS
         self.key_seconds = 3600
         self.sts_error = None
@@ -38,6 +39,7 @@ class MockAws:
                 if len(body) < int(self.headers.get("Content-Length", 0)):
                     raise ConnectionAbortedError  # S3 stores nothing of an interrupted upload.
                 key = "".join(re.findall(r"Credential=([^/]*)", self.headers.get("Authorization", "")))
+                mock.requests.append((self.command, self.path, self.headers))
                 status, response = mock.sts(key, body) if self.command == "POST" else mock.s3(key, self.command, self.path, body)
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(response)))

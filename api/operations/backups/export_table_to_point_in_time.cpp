@@ -78,6 +78,7 @@ Result<void> read_destination(const json::Value& body, ExportRecord& record) {
   auto token = read_client_token(body);
   if (!token) return Failure(token.error());
   record.token = std::move(*token);
+  record.encryption = read_text(body, "S3SseAlgorithm").value_or("");
   return check_bucket_encryption(body);
 }
 

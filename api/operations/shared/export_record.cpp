@@ -33,6 +33,7 @@ void export_fields(json::Fields& field, ExportRecord& record) {
   field("Owner", record.owner, json::kOmitEmpty);
   field(kRequesterMember, record.requester, json::kOmitEmpty);
   field("Filter", record.filter, json::kOmitEmpty);
+  field("Encryption", record.encryption, json::kOmitEmpty);
   field("Token", record.token, json::kOmitEmpty);
   field.digits("Request", record.request);
   field("Attempt", record.attempt);

@@ -44,6 +44,7 @@ struct ExportRecord : BucketLocation {
   bool ion = false;
   bool names_type = false;  // the request did: only then do answers
   std::string filter;       // FilterSpecification, as JSON; empty: none
+  std::string encryption;   // S3SseAlgorithm; empty: as the bucket does by default
   std::string token;
   uint64_t request = 0;   // a checksum of all that the request asked for
   uint32_t attempt = 0;   // the newest; who is at an earlier one has nothing to say any more
