@@ -13,6 +13,13 @@ using Clock = std::chrono::steady_clock;
 constexpr uint16_t kHttpPort = 80;
 constexpr uint16_t kHttpsPort = 443;
 
+// Errors go to logs and bug reports, and a URL may have a password or a token. A password may contain any of the separators.
+std::string without_credentials(std::string_view url) {
+  const size_t query = url.find_first_of("?#"), at = url.rfind('@');
+  if (at == std::string_view::npos) return std::string(url.substr(0, query)) + (query == std::string_view::npos ? "" : "?...");
+  return query < at ? "..." : "...@" + without_credentials(url.substr(at + 1));
+}
+
 }  // namespace
 
 std::optional<std::string_view> HttpReply::header(std::string_view name) const {
@@ -30,7 +37,7 @@ std::string HttpEndpoint::host_header() const {
 
 model::Result<HttpEndpoint, std::string> parse_endpoint(std::string_view url) {
   const auto wrong = [&](std::string_view why) {
-    return Failed("'" + std::string(url) + "' is not a valid URL: " + std::string(why));
+    return Failed("'" + without_credentials(url) + "' is not a valid URL: " + std::string(why));
   };
   HttpEndpoint endpoint;
   std::string_view rest = url;

@@ -23,6 +23,13 @@ std::string claimed_action(const access::ReceivedRequest& request, std::string_v
   return action + (service == "dynamodb" ? "GetRecords" : "*");  // the live tail, or STS
 }
 
+// People swap their key's id and its secret. So an unknown id is logged only if it has the form of one, which no secret has.
+std::string_view loggable_key_id(const access::Directory& directory, std::string_view claimed) {
+  constexpr size_t kKeyIdBytes = 20;
+  const bool has_form = claimed.size() == kKeyIdBytes && (claimed.starts_with("AKIA") || claimed.starts_with("ASIA"));
+  return has_form || directory.find_key(claimed) != nullptr ? claimed : "(malformed)";
+}
+
 std::string signer_name(const access::SignatureClaim& claim) {
   std::string name = claim.access_key;
   name.append("/").append(claim.scope.time, 0, 8).append("/").append(claim.scope.region).append("/").append(claim.scope.service);
@@ -146,7 +153,7 @@ api::Result<AccessGuard::CallerPtr> AccessGuard::identify(const access::Received
   const auto claim = access::read_signature(request, service, now);
   if (!claim) return refuse({}, claim.error());
   const auto signer = signer_of(*claim, *known);
-  if (!signer) return refuse(claim->access_key, signer.error());
+  if (!signer) return refuse(loggable_key_id(*known->directory, claim->access_key), signer.error());
   if (!access::is_signed_with((*signer)->key, *claim, request))
     return refuse(claim->access_key, access::signature_mismatch().error);
   if ((*signer)->expires != 0 && (*signer)->expires <= now)

@@ -25,6 +25,8 @@ def test_decisions_and_commands_are_logged_without_secrets(own_server, tmp_path)
     client.put_item(TableName=table, Item={"pk": {"S": "a private item"}})
     tables.refusal(client.scan, TableName=table)
     tables.refusal(access.client(key | {"SecretAccessKey": "wrong"}).scan, TableName=table)
+    secret = key["SecretAccessKey"].replace("/", "a")  # A slash would end the id in the signature's scope.
+    tables.refusal(access.client({"AccessKeyId": secret, "SecretAccessKey": key["AccessKeyId"]}).scan, TableName=table)
     temporary = access.client(key, "sts").get_session_token()["Credentials"]
     access.run("user", "disable", "alice")
     access.run("user", "remove", "nobody", check=False)
@@ -36,6 +38,7 @@ def test_decisions_and_commands_are_logged_without_secrets(own_server, tmp_path)
         alice | {"action": "dynamodb:Scan", "resource": table_arn(table), "outcome": "refused"},
         alice | {"action": "sts:IssueKey", "resource": temporary["AccessKeyId"], "outcome": "allowed"},
         {"key": key["AccessKeyId"], "action": "dynamodb:Scan", "outcome": "refused", "error": "InvalidSignatureException"},
+        {"key": "(malformed)", "action": "dynamodb:Scan", "outcome": "refused", "error": "UnrecognizedClientException"},
         {"user": "operator", "source": "127.0.0.1", "action": "admin:AddKey", "resource": "alice", "key": key["AccessKeyId"]},
         {"action": "admin:PutPolicy", "resource": "user/alice/p0", "outcome": "done"},
         {"action": "admin:SetUser/disable", "resource": "alice", "outcome": "done"},

@@ -203,6 +203,9 @@ TEST(HttpEndpoint, IsReadFromAUrl) {
   EXPECT_EQ(net::parse_endpoint("http://[::1]:8000/x")->path, "/x");
   for (const char* wrong : {"", "http://", "ftp://x", "http://x:0", "http://x:99999", "http://a@b", "http://x?y=1"})
     EXPECT_FALSE(net::parse_endpoint(wrong)) << wrong;
+  for (const char* url : {"http://a:SECRET@host", "ftp://a:SECRET/b@host", "http://a:?SECRET@host", "http://a@host?SECRET",
+                          "http://host/?token=SECRET", "http://host/?user=a@b&token=SECRET"})
+    EXPECT_EQ(net::parse_endpoint(url).error().find("SECRET"), std::string::npos) << url;
 }
 
 }  // namespace
