@@ -9,7 +9,8 @@
 
 namespace stator::actors {
 
-std::optional<JobFailure> failure_if_locked(const cluster::ClusterState& state, const std::string& table, const std::string& uuid) {
+std::optional<JobFailure> failure_if_locked(const cluster::ClusterState& state, const std::string& table,
+                                            const std::string& uuid) {
   const cluster::StateView tables(state);
   const model::Table* found = api::find_table_by_uuid(tables, table, uuid);
   if (found == nullptr || !api::locked_by(tables, *found)) return std::nullopt;

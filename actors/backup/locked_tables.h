@@ -12,7 +12,8 @@
 namespace stator::actors {
 
 // Returns nothing while the key can be used. The table may have been deleted, as long as it is kept for its history.
-std::optional<JobFailure> failure_if_locked(const cluster::ClusterState& state, const std::string& table, const std::string& uuid);
+std::optional<JobFailure> failure_if_locked(const cluster::ClusterState& state, const std::string& table,
+                                            const std::string& uuid);
 
 // As archive::open_restricted(), but each use of the bucket also fails while the table is locked. `client` outlives the result.
 archive::Result<std::shared_ptr<archive::ObjectStore>> open_while_unlocked(ArchiveClient& client, archive::Transfer transfer,

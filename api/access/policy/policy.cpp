@@ -48,7 +48,8 @@ Naming naming_of(const Statement& statement, const Caller* caller) {
 // denial of some keys or attributes does. A SELECT that scans may read any key too.
 bool condition_holds(const Condition& condition, const Statement& statement, const Question& question) {
   const std::string_view key = condition.key();
-  const bool tests_item_keys = key == "dynamodb:leadingkeys" || (key.starts_with("dynamodb:") && key.ends_with("partitionkeyvalues"));
+  const bool tests_item_keys =
+      key == "dynamodb:leadingkeys" || (key.starts_with("dynamodb:") && key.ends_with("partitionkeyvalues"));
   const auto is_action = [&](std::string_view action) { return model::equals_ignoring_case(question.action, action); };
   if (key.starts_with("dynamodb:") && (is_action("dynamodb:SearchVectors") || is_action("dynamodb:BulkPutItems"))) {
     if (!statement.denies) return false;
