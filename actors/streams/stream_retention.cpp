@@ -20,8 +20,8 @@ namespace {
 constexpr uint64_t kTrimsPerRetention = 64;
 constexpr uint64_t kFilesPerRetention = 8;  // at least
 constexpr std::chrono::seconds kTrimIntervalMax{60};
-constexpr uint64_t kKeepArchivedMicros = 300'000'000;  // the archive's next reader may begin earlier than the last one ended
-constexpr uint64_t kHoldMarginMicros = 60'000'000;     // before a hold: the stamps of two logs differ
+constexpr uint64_t kKeepArchivedMicros = 300'000'000;    // the archive's next reader may begin earlier than the last one ended
+constexpr uint64_t kHoldMarginMicros = 60'000'000;       // before a hold: the stamps of two logs differ
 constexpr uint64_t kDiscardDelayMicrosMax = 10'000'000;  // from the command to the trim
 constexpr uint64_t kStreamBytesPerDeletedTable = uint64_t{256} * 1024;
 

@@ -48,9 +48,9 @@ class StreamRetention {
   const uint64_t retention_micros_;
   const std::shared_ptr<TableDrain> drain_;
   const std::shared_ptr<LocalDiscards> local_discards_;
-  uint64_t next_check_micros_ = 0;  // no deleted table can go before this time
+  uint64_t next_check_micros_ = 0;                                     // no deleted table can go before this time
   std::optional<std::map<std::string, std::string>> space_documents_;  // of the last state
-  model::Stamp latest_discard_;     // among them
+  model::Stamp latest_discard_;                                        // among them
   int urgent_trims_ = 0;
   // Of deleted tables, while the disk is full. Group 0 forgets such a table at once, but removing its replicas takes room.
   std::map<model::PartitionId, model::Stamp> discarded_partitions_;

@@ -239,7 +239,8 @@ constexpr char kHidden[] = "";
 // cli/settings_reference.py, which write the manual's tables, the man page and stator.toml from it.
 constexpr std::array kSettings{
     Setting{"host", "STATOR_HOST", "HOST", "Network",
-            "Address of the API and the admin port; 0.0.0.0: all; beyond loopback, also give --auth [127.0.0.1]", set_host, kOwn, {.scope = kSharedIfGiven}},
+            "Address of the API and the admin port; 0.0.0.0: all; beyond loopback, also give --auth [127.0.0.1]", set_host, kOwn,
+            {.scope = kSharedIfGiven}},
     Setting{"port", "STATOR_PORT", "PORT", "Network", "Port of the DynamoDB API; 0 picks a free one [8000]", set_port, kOwn,
             {.scope = kLauncherFlag}},
     Setting{"admin-port", "STATOR_ADMIN_PORT", "PORT", "Network",

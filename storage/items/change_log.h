@@ -86,7 +86,7 @@ class ChangeLog final : public LogKeeper {
   struct Horizon {
     model::Stamp gone;
     model::Stamp old;
-    EndOfRecords end_of_records = nullptr;  // null if no stream needs an exact complete_from()
+    EndOfRecords end_of_records = nullptr;   // null if no stream needs an exact complete_from()
     std::optional<model::Stamp> clock = {};  // if the newest entry is in its future, all entries count as old and gone
   };
   Result<void> trim(const std::function<Horizon(ChangesId)>& horizon_of);
