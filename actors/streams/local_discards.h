@@ -29,7 +29,7 @@ class LocalDiscards {
     if (release_reserve_) release_reserve_();
   }
 
-  // A node may hear of one command twice: from the operator, and from group 0.
+  // A node may receive one command twice: from the operator, and from group 0.
   void add(const std::string& name, model::Stamp before) {
     const os::MutexLock lock(mutex_);
     const auto known = discards_.find(name);

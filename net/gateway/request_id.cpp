@@ -5,9 +5,10 @@
 #include <xxhash.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <optional>
+
+#include "model/text.h"
 
 namespace stator::net {
 namespace {
@@ -61,11 +62,6 @@ bool is_region(std::string_view text) {
 }
 
 [[gnu::flatten]] Attempt attempt_of(const HttpRequest& request) {
-  const auto leading_number = [](std::string_view text) -> std::optional<uint8_t> {
-    uint8_t number = 0;
-    if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc()) return std::nullopt;
-    return number;
-  };
   const auto header = [&request](const char* name) { return request.header(name).value_or(std::string_view()); };
   Attempt attempt{header("amz-sdk-invocation-id")};
   if (attempt.invocation_id.empty()) attempt.invocation_id = header("aws-sdk-invocation-id");
@@ -73,11 +69,12 @@ bool is_region(std::string_view text) {
   constexpr std::string_view kAttempt = "attempt=";
   const std::string_view said = header("amz-sdk-request");
   if (const size_t at = said.find(kAttempt); at != said.npos) {
-    attempt.number = leading_number(said.substr(at + kAttempt.size())).value_or(0);
+    attempt.number = model::leading_number<uint8_t>(said.substr(at + kAttempt.size())).value_or(0);
   } else {
     // Retries before this one, and how long the last one waited: "1/100"
     const std::string_view retries = header("aws-sdk-retry");
-    if (const auto before = leading_number(retries.empty() ? header("amz-sdk-retry") : retries)) attempt.number = *before + 1;
+    if (const auto before = model::leading_number<uint8_t>(retries.empty() ? header("amz-sdk-retry") : retries))
+      attempt.number = *before + 1;
   }
   return attempt;
 }

@@ -15,7 +15,7 @@ namespace stator::server {
 std::unique_ptr<storage::WaitingDisk> disk_of_data_folder(const std::string& folder);
 
 // POST /space, whose body is that of api::kChangeSpace. `node` returns null while the node is starting or stopping.
-// `act_locally` gets each valid request first, because a full node may not hear of it from group 0.
+// `act_locally` gets each valid request first, because a full node may not receive it from group 0.
 net::AdminRoute space_command_route(std::function<net::Dispatcher*()> node, std::function<void(const api::Request&)> act_locally);
 
 }  // namespace stator::server

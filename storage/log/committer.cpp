@@ -102,7 +102,8 @@ void Committer::run() {
       executor_.set_waiting(queue_.has_work());
       changed_.wait(lock, [this] { return queue_.has_work() || stopping_; });
       if (!queue_.has_work()) break;
-      if (queue_.awaits_company()) changed_.wait_for(lock, kCompanyTimeout, [this] { return !queue_.awaits_company() || stopping_; });
+      if (queue_.awaits_company())
+        changed_.wait_for(lock, kCompanyTimeout, [this] { return !queue_.awaits_company() || stopping_; });
       batch = queue_.take();
       executor_.set_waiting(true);  // clients wait for the batch that is being written, too
       waits_.set_waiting(queue_.waiting() != 0);

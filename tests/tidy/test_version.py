@@ -8,8 +8,10 @@ VERSION = re.search(r"project\(stator VERSION ([\d.]+)", text("CMakeLists.txt"))
 
 
 def test_the_changelog_and_the_upgrade_steps_begin_with_this_version():
-    for page in ("CHANGELOG.md", "docs/reference/upgrade_steps.md"):
-        assert re.search(r"^## (.*)", text(page), re.MULTILINE)[1].split()[-1] == VERSION, page
+    """Between releases, one section for the next version may come first."""
+    for page, unreleased in (("CHANGELOG.md", "Unreleased"), ("docs/reference/upgrade_steps.md", "The next version")):
+        headings = re.findall(r"^## (.*)", text(page), re.MULTILINE)
+        assert headings[1 if headings[0] == unreleased else 0].split()[-1] == VERSION, page
 
 
 def test_sample_outputs_show_this_version():
