@@ -81,7 +81,7 @@ TEST(StoredRecords, ExportsAndImports) {
   const api::BucketLocation bucket{"bucket", "prefix", "owner", "requester"};
   // clang-format off
   const api::ExportRecord exported{bucket, "id", api::TransferStatus::kCompleted, "region", "orders", "uuid", {1}, {2}, {3}, {4},
-                                   false, true, false, "{}", "token", UINT64_MAX, 5, {6, 7, "manifest", "code", "message"}};
+                                   false, true, false, "{}", "", "token", UINT64_MAX, 5, {6, 7, "manifest", "code", "message"}};
   const api::ImportRecord imported{bucket, "id", api::TransferStatus::kFailed, "region", "orders", "uuid", {1}, {2}, "CSV", "GZIP",
                                    "options", "parameters", "token", 3, {4, 5, 6, 7, "code", "message"}};
   // clang-format on
