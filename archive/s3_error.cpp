@@ -33,7 +33,7 @@ const std::array kRemedies{
     Remedy{{"InvalidBucketName"}, "give the name of an existing bucket", ErrorCode::kRejected},
     Remedy{{"AccessDenied", "AllAccessDisabled", "AccountProblem"},
            "let these credentials list the bucket, and read, write and delete its objects (s3:ListBucket, s3:GetObject, "
-           "s3:PutObject, s3:DeleteObject)",
+           "s3:PutObject, s3:DeleteObject), and check S3BucketOwner if the request gives one",
            ErrorCode::kPermission},
     Remedy{{"InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidSecurity"},
            "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile",
@@ -53,6 +53,8 @@ const std::array kRemedies{
         "the store needs the bucket in the host name: give --s3-endpoint a host name without the bucket, and use a bucket whose "
         "name has only lower-case letters, digits and '-'",
         ErrorCode::kRejected},
+    Remedy{
+        {"NotImplemented"}, "leave out S3SseAlgorithm if the store cannot encrypt, or use another store", ErrorCode::kRejected},
     Remedy{{"EntityTooLarge"}, "the object is too large for the store", ErrorCode::kRejected},
 };
 

@@ -139,8 +139,9 @@ bool add_planned_keys(const partiql::StatementRequest& request, const model::Tab
   const auto run = table != nullptr ? partiql::plan(borrowed, *table) : api::Result<api::StatementRun>(api::resource_not_found());
   if (!run) {
     // The router may know the table or the index better a moment later. No key is empty, so no condition on keys allows this.
-    if (table == nullptr || request.statement.index) add_value(facts.partition_keys[0], {});
-    return false;
+    const bool may_run = table == nullptr || request.statement.index;
+    if (may_run) add_value(facts.partition_keys[0], {});
+    return !may_run;
   }
   for (const api::RequestPtr& step : run->steps) {
     const bool is_page = step->operation->kind() == api::OperationKind::kPage;

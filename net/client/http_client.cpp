@@ -3,6 +3,7 @@
 
 #include "model/text.h"
 #include "net/client/http_transfer.h"
+#include "net/client/quoted_url.h"
 
 namespace stator::net {
 namespace {
@@ -12,13 +13,6 @@ using Clock = std::chrono::steady_clock;
 
 constexpr uint16_t kHttpPort = 80;
 constexpr uint16_t kHttpsPort = 443;
-
-// Errors go to logs and bug reports, and a URL may have a password or a token. A password may contain any of the separators.
-std::string without_credentials(std::string_view url) {
-  const size_t query = url.find_first_of("?#"), at = url.rfind('@');
-  if (at == std::string_view::npos) return std::string(url.substr(0, query)) + (query == std::string_view::npos ? "" : "?...");
-  return query < at ? "..." : "...@" + without_credentials(url.substr(at + 1));
-}
 
 }  // namespace
 

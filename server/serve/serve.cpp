@@ -120,6 +120,7 @@ net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard&
   options.own_operations = api::own_operations();
   options.other_services = api::other_services();
   options.pages = {config.cors_origins, guard.required(), {admin.port(), admin.own_names()}};
+  if (!config.advertise_host.empty()) options.pages.console.own_names.push_back(config.advertise_host);
   if (!config.database_region.empty()) options.default_region = config.database_region;
   options.boot_epoch = os::random<uint64_t>();
   if (config.test_request_seconds != 0) options.request_deadline = std::chrono::seconds(config.test_request_seconds);

@@ -276,7 +276,7 @@ constexpr std::array kSettings{
     Setting{"cors", "STATOR_CORS", "ORIGIN,...", "Network",
             "Origins of the web pages that may call the API, separated by commas; *: all [this machine's; all with --auth on]",
             [](Draft& config, std::string_view text) { return set_origins(config.cors_origins, text); },
-            kSame<&Draft::cors_origins>, {.guard = kAllowsOrigins, .regions_inherit = true}},
+            kSameOrigins, {.guard = kAllowsOrigins, .regions_inherit = true}},
     Setting{"log-level", "STATOR_LOG_LEVEL", "LEVEL", "Options",
             "Level of the log on stderr: trace, debug, info, warn, error or off [info]", set_log_level, kOwn},
     Setting{"log-requests", "STATOR_LOG_REQUESTS", "WHICH", "Options",

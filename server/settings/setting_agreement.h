@@ -55,6 +55,10 @@ inline constexpr SettingAgreement kSame{agreed_field<Field>};
 // `auto` counts as the default of earlier releases, so that nodes with default settings agree during an upgrade.
 inline constexpr SettingAgreement kSameSplitLoad{
     [](const ServeConfig& config) { return agreed_text(config.split_calls.value_or(30'000)); }};
+// 0.2.0 reports "*" as unset, and nodes with equal settings have to agree during an upgrade.
+inline constexpr SettingAgreement kSameOrigins{[](const ServeConfig& config) {
+  return agreed_text(std::ranges::count(config.cors_origins, "*") != 0 ? std::vector<std::string>() : config.cors_origins);
+}};
 // All nodes or none need this file, at any path.
 template <auto Field>
 inline constexpr SettingAgreement kAllOrNone{agreed_presence<Field>};

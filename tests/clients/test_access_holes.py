@@ -76,6 +76,7 @@ def test_a_select_that_scans_is_limited_by_keys_too(guarded, effect):
     client = guarded.client(guarded.user(tables.unique_name("alice"), statements))
     with tables.temporary(guarded.root) as table:
         assert client.execute_statement(Statement=f"SELECT * FROM \"{table}\" WHERE pk = 'alice'")["Items"] == []
+        assert code(client.execute_statement, Statement=f'SELECT * FROM "{table}" WHERE pk = 1') == "ValidationException"
         for where in ("", "WHERE pk = 'alice' OR n = 1", "WHERE begins_with(pk, 'b')"):
             assert code(client.execute_statement, Statement=f'SELECT * FROM "{table}" {where}') == DENIED
 

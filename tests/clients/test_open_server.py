@@ -56,4 +56,5 @@ def test_a_local_cluster_needs_the_decision_too(own_cluster):
     cluster = own_cluster(nodes=1, start=False)
     refused = cluster.launch("--host", "0.0.0.0", code=None)
     assert refused.returncode != 0 and REMEDY in refused.stdout + refused.stderr
+    assert not (cluster.data_dir / "cluster.json").exists(), "the setting that was refused is not stored"
     cluster.start("--host", "0.0.0.0", "--auth", "off")

@@ -7,7 +7,7 @@ import threading
 import pytest
 from harness import tables
 from harness.access import Access
-from harness.mock_aws import MockAws
+from harness.mock_aws import MockAws, error
 from harness.waiting import DEADLINE_S, wait_until
 
 OWNER = "123456789012"
@@ -75,6 +75,11 @@ def test_the_store_is_told_the_owner_and_the_encryption(server, aws, start):
     uses = [(method, headers) for method, path, headers in aws.requests if "max-keys=1" not in path]
     assert {headers["x-amz-expected-bucket-owner"] for _, headers in uses} == {OWNER}
     assert all((headers["x-amz-server-side-encryption"] == "AES256") == (method == "PUT") for method, headers in uses)
+
+
+def test_an_export_fails_if_the_store_cannot_encrypt(server, aws):
+    aws.refuse = lambda _method, _name: error(501, "NotImplemented")
+    assert outcome(start_export(server.client())) == ("FAILED", "S3RequestRejected")
 
 
 @pytest.mark.parametrize("start", [start_export, start_import])

@@ -10,6 +10,7 @@
 #include "cli/cluster/local/launcher.h"
 #include "cli/options/serve_options.h"
 #include "model/text.h"
+#include "server/serve/open_server.h"
 #include "server/settings/admin_tokens.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/credential_provider.h"
@@ -264,6 +265,12 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
   const auto checked = check_secrets(state, environment_variable);
   if (!checked) return model::Failure(checked.error() + "; no node was started or stopped");
   state.master_key_id = *checked;
+  // A new node would refuse this too, but only after the setting was stored.
+  const bool starts_new_node = command.verb == ClusterVerb::kAdd || !folder.holds_node_data();
+  if (const auto config = parse_stored(state); config && starts_new_node) {
+    if (const auto closed = check_new_folder_is_not_open(*config); !closed)
+      return model::Failure(closed.error() + "; `stator cluster start` takes that flag; no node was started or stopped");
+  }
   const auto keeps_running = [&](const ClusterNode& node) {
     return process_state(node.process) != ProcessState::kDown && std::ranges::find(command.nodes, node.id) == command.nodes.end();
   };
