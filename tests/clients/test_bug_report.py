@@ -192,7 +192,7 @@ def test_a_secret_key_that_was_sent_as_an_id_is_not_in_the_archive(own_server, t
     server = own_server(args=["--auth", "on"])
     access = Access(server)
     key = access.user("ada")
-    tables.refusal(access.client(key | {"AccessKeyId": "PLANTEDSECRET"}).list_tables)
+    tables.refusal(access.client(key | {"AccessKeyId": "AKIAPLANTEDSECRET000"}).list_tables)  # Only the form of an id is logged.
     assert "PLANTEDSECRET" in server.log_path.read_text()
     everything = "".join(collect(tmp_path, *admin(server))[0].values())
     assert "access refused" in everything and "PLANTEDSECRET" not in everything and key["SecretAccessKey"] not in everything

@@ -295,7 +295,8 @@ def test_only_the_routes_of_tests_are_open():
     with shared_server() as server:
         assert b"/databases/KEY/reset" in server.request("POST", "/reset").body
         assert server.request("POST", "/databases/a/reset", Origin="http://example.com").status == 403
-        assert server.request("GET", "/?X-Amz-Credential=a", Origin="http://example.com").status == 403
+        assert server.request("GET", "/?X-Amz-Credential=a", Origin="http://localhost:3000").status == 403
+        assert server.request("GET", "/?X-Amz-Credential=a", Origin="http://example.com").body.startswith(b"healthy")
         for path in ("/databases/a/access", "/databases/a/reset/../access", "/databasesx/reset", "/databases/a"):
             assert server.request("POST", path).status == 404
         for key in ("%0a", "%00"):

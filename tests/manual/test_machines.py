@@ -149,7 +149,8 @@ def test_the_checklist_secures_a_running_cluster(operator):
     rounds = [settings_of(one.text) for one in blocks("docs/operate/security.md") if one.language == "toml"]
     operator.scheme = "http"
     for number in (1, 2, 3):
-        operator.set_up(number, {name: value for name, value in settings_for(number).items() if not any(name in one for one in rounds)})
+        unsecured = {name: value for name, value in settings_for(number).items() if not any(name in one for one in rounds)}
+        operator.set_up(number, unsecured | {"auth": '"off"'})
     operator.repeat(block("cluster init").text.replace("--certs certs", ""))
     operator.wait_for_status()
     operator.write_item()
@@ -171,7 +172,7 @@ def test_the_checklist_secures_a_running_cluster(operator):
 @pytest.mark.parametrize("host", ["10.0.0.1", "db1"])
 def test_users_are_added_on_a_server_that_listens_on_one_address(operator, host):
     add = "stator user add app --admin http://10.0.0.1:8100"
-    operator.set_up(1, {"host": f'"{host}"', "data-dir": '"/var/lib/stator"'})
+    operator.set_up(1, {"host": f'"{host}"', "auth": '"off"', "data-dir": '"/var/lib/stator"'})
     assert "restart it with --admin-token-file" in operator.attempt(add, 1).stdout
     operator.configure(1, {"admin-token-file": '"/etc/stator/admin.token"'})
     operator.machines.run(1, "systemctl restart stator")
