@@ -1,6 +1,6 @@
 # Stator's build. The folders are listed from the ground up: each links only what stands above it in this list, which is
 # how the layering is kept (docs/internals/architecture.md). model, api, raft and cluster link neither CAF nor Asio nor LevelDB.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include(cmake/MissingPackages.cmake)
 project(stator VERSION 0.2.0 LANGUAGES C CXX)
 
@@ -16,6 +16,7 @@ set(STATOR_UNIT_KB 300 CACHE STRING "With STATOR_UNITY: about how much source on
 option(STATOR_QUICK "With STATOR_UNITY: compile cold code with -Og" OFF)
 option(STATOR_WERROR "Warnings are errors" OFF)
 
+include(CompilerRuntime)
 include(Dependencies)
 include(StatorTargets)
 include(PrecompiledHeaders)

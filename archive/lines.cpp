@@ -3,7 +3,7 @@
 
 #include <zstd.h>
 #include <algorithm>
-#include <cstdio>
+#include <format>
 #include <memory>
 
 #include "model/checksum.h"
@@ -124,9 +124,7 @@ Result<void> LineWriter::add(std::string_view lines) {
 
 Result<void> LineWriter::flush() {
   if (lines_.empty()) return {};
-  char number[16];
-  std::snprintf(number, sizeof number, "%08zu", objects_.size() + 1);
-  auto object = put_lines(store_, prefix_ + number + std::string(kLinesSuffix), lines_);
+  auto object = put_lines(store_, std::format("{}{:08}{}", prefix_, objects_.size() + 1, kLinesSuffix), lines_);
   if (!object) return Failure(object.error());
   objects_.push_back(std::move(*object));
   lines_.clear();

@@ -18,15 +18,13 @@ using KeyAttributes = std::vector<model::KeyAttribute>;
 // Only those in use: CreateTable refuses others.
 KeyAttributes used_attributes(const model::Table& table) {
   KeyAttributes used;
-  const auto add = [&](const KeyAttributes& some) {
-    for (const model::KeyAttribute& one : some) {
-      if (std::ranges::find(used, one) == used.end()) used.push_back(one);
-    }
+  const auto add = [&](const model::KeyAttribute& one) {
+    if (!std::ranges::contains(used, one)) used.push_back(one);
   };
-  add({table.key.partition_key});
-  if (table.key.sort_key) add({*table.key.sort_key});
-  for (const model::LocalIndex& index : table.local_indexes) add({index.sort_key});
-  for (const model::GlobalIndex& index : table.global_indexes) add(index.defined_attributes());
+  add(table.key.partition_key);
+  if (table.key.sort_key) add(*table.key.sort_key);
+  for (const model::LocalIndex& index : table.local_indexes) add(index.sort_key);
+  for (const model::GlobalIndex& index : table.global_indexes) std::ranges::for_each(index.defined_attributes(), add);
   return used;
 }
 

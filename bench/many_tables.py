@@ -11,8 +11,6 @@ CreateTable (median of 40, one after the other) and the processor time that one 
 the end it is killed and started again, until it serves.
 """
 
-from __future__ import annotations
-
 import argparse
 import functools
 import http.client

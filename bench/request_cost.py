@@ -6,8 +6,6 @@ Counts hardly depend on what else the machine does, so they show changes that ar
 between a long run and a short one, over the difference in requests. Instructions are those of all threads, without the kernel's.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import contextlib

@@ -3,8 +3,6 @@
 Needs the packages of `deploy/install bench`, and installs pgvector with bench/tools/pgvector.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import dataclasses

@@ -2,7 +2,7 @@
 
 set(STATOR_HEADERS_standard <algorithm> <array> <cstdint> <cstring> <deque> <functional> <map> <memory> <optional> <set> <string>
                             <string_view> <unordered_map> <utility> <variant> <vector>)
-set(STATOR_HEADERS_core ${STATOR_HEADERS_standard} <simdjson.h> <schemas/kj_clang.h> <capnp/message.h>)
+set(STATOR_HEADERS_core ${STATOR_HEADERS_standard} <simdjson.h> <capnp/message.h>)
 set(STATOR_HEADERS_edge ${STATOR_HEADERS_core} <monitoring/log.h> <chrono> <condition_variable> <filesystem> <mutex> <thread>)
 set(STATOR_HEADERS_sockets ${STATOR_HEADERS_edge} <boost/asio.hpp> <boost/beast.hpp>)
 set(STATOR_HEADERS_tests ${STATOR_HEADERS_edge} <gtest/gtest.h> <gmock/gmock.h>)

@@ -1,9 +1,11 @@
 # What every target of the project shares: language level, warnings, sanitizers, compiler cache, and the helper that makes
 # a library out of a folder.
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# No source is a module, and the scan would preprocess each unit a second time.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Everything ends up in executables. One mode for all files lets libraries and executables share precompiled headers.
 add_compile_options(-fPIE)

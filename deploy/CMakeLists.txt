@@ -5,11 +5,17 @@ if(NOT STATOR_CAF)
 endif()
 include(GNUInstallDirs)
 
-# Not RUNPATH: the libraries need each other, and only RPATH holds for those too.
-set_target_properties(stator PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/../lib/stator")
+# Not RUNPATH: the libraries need each other, and only RPATH holds for those too. The second folder exists only in the build.
+set_target_properties(stator PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/../lib/stator;$ORIGIN/runtime")
 target_link_options(stator PRIVATE LINKER:--disable-new-dtags)
 
 install(TARGETS stator RUNTIME_DEPENDENCY_SET stator_libraries RUNTIME DESTINATION bin COMPONENT program)
+foreach(LIBRARY ${STATOR_RUNTIME_LIBRARIES})  # cmake/CompilerRuntime.cmake
+  install(CODE "
+    file(MAKE_DIRECTORY \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/stator\")
+    execute_process(COMMAND ${CMAKE_STRIP} -o \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/stator/${LIBRARY}\"
+                            \"${STATOR_RUNTIME}/${LIBRARY}\" COMMAND_ERROR_IS_FATAL ANY)" COMPONENT program)
+endforeach()
 install(FILES share/stator.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT manual)
 install(FILES share/stator.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME stator COMPONENT manual)
 install(FILES share/_stator DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions COMPONENT manual)
@@ -25,7 +31,7 @@ install(IMPORTED_RUNTIME_ARTIFACTS stator_libcurl RUNTIME_DEPENDENCY_SET stator_
   LIBRARY DESTINATION lib/stator COMPONENT libraries EXCLUDE_FROM_ALL)
 
 install(RUNTIME_DEPENDENCY_SET stator_libraries
-  PRE_EXCLUDE_REGEXES "^ld-linux" "^lib(c|m|pthread|dl|rt|resolv)\\.so"
+  PRE_EXCLUDE_REGEXES "^ld-linux" "^lib(c|m|pthread|dl|rt|resolv|stdc\\+\\+|gcc_s)\\.so"
   LIBRARY DESTINATION lib/stator COMPONENT libraries EXCLUDE_FROM_ALL)
 
 # One file a library, by the name that the loader asks for: wheels have no links. And the licences, which whoever passes libraries on

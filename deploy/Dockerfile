@@ -3,6 +3,8 @@
 # Nothing here needs BuildKit, which Debian 12's Docker does not use by default.
 FROM debian:12 AS build
 ENV DEBIAN_FRONTEND=noninteractive
+# deploy/toolchain fetches the compiler and CMake with it.
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 WORKDIR /stator
 COPY . .
 # The default is the quickstart's build. `deploy/package image` passes 0, which takes longer and gives a faster server.

@@ -10,35 +10,27 @@
 
 namespace stator::model {
 
-template <std::unsigned_integral T>
-constexpr T byte_swapped(T value) {
-  if constexpr (sizeof(T) == 1) return value;
-  if constexpr (sizeof(T) == 2) return __builtin_bswap16(value);
-  if constexpr (sizeof(T) == 4) return __builtin_bswap32(value);
-  if constexpr (sizeof(T) == 8) return __builtin_bswap64(value);
-}
-
 // Read or write sizeof(T) bytes at `at`.
 template <std::unsigned_integral T>
 T load_little_endian(const char* at) {
   T value;
   std::memcpy(&value, at, sizeof(T));
-  return std::endian::native == std::endian::little ? value : byte_swapped(value);
+  return std::endian::native == std::endian::little ? value : std::byteswap(value);
 }
 template <std::unsigned_integral T>
 void store_little_endian(char* at, T value) {
-  if constexpr (std::endian::native != std::endian::little) value = byte_swapped(value);
+  if constexpr (std::endian::native != std::endian::little) value = std::byteswap(value);
   std::memcpy(at, &value, sizeof(T));
 }
 template <std::unsigned_integral T>
 T load_big_endian(const char* at) {
   T value;
   std::memcpy(&value, at, sizeof(T));
-  return std::endian::native == std::endian::big ? value : byte_swapped(value);
+  return std::endian::native == std::endian::big ? value : std::byteswap(value);
 }
 template <std::unsigned_integral T>
 void store_big_endian(char* at, T value) {
-  if constexpr (std::endian::native != std::endian::big) value = byte_swapped(value);
+  if constexpr (std::endian::native != std::endian::big) value = std::byteswap(value);
   std::memcpy(at, &value, sizeof(T));
 }
 template <std::unsigned_integral T>

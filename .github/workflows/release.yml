@@ -25,6 +25,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
       - run: deploy/package deb
       - run: deploy/package tar
       - run: deploy/package wheel

@@ -245,7 +245,7 @@ std::map<model::NodeId, size_t> count_lagging_replicas(const ClusterView& view, 
     for (const auto& [replica, entries] : here.port->member_lags()) {
       const auto place = std::ranges::find(partition->replicas, replica, &cluster::ReplicaPlace::id);
       if (place == partition->replicas.end()) continue;
-      const auto& member = cluster::abilities_of({.verdict = view.verdict_of(place->node), .lag = entries});
+      const auto member = cluster::abilities_of({.verdict = view.verdict_of(place->node), .lag = entries});
       if (member.votes && !member.is_current) ++lagging[place->node];
     }
   }

@@ -1,7 +1,5 @@
 """The table and the chart of bench/background.py. A run holds the scenarios of one build with one number of nodes."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """A table that grows far beyond the server's memory: what each kind of work costs at two sizes, and what deleting it costs."""
 
-from __future__ import annotations
-
 import argparse
 import base64
 import contextlib

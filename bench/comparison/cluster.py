@@ -1,6 +1,4 @@
 """Three processes of Stator beside three of etcd."""
-from __future__ import annotations
-
 import argparse
 import contextlib
 import dataclasses

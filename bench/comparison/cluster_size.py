@@ -3,8 +3,6 @@
 The load is paced and far below the machine's capacity. At full load, nine processes on few cores would batch less than three,
 and the figures would describe the machine.
 """
-from __future__ import annotations
-
 import argparse
 import concurrent.futures
 import dataclasses

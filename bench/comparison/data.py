@@ -7,13 +7,12 @@ import random
 import socket
 import threading
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 from comparison import shared, work
 from comparison.peers import Server
 from comparison.process import Failed
 
-Value = TypeVar("Value")
 LOADERS = 8
 TIMEOUT_S = 120.0
 MANY = "Items-"  # and a number: the names of many tables
@@ -154,7 +153,7 @@ def trim_queue(caller: Caller) -> int:
     return oldest
 
 
-def each(function: Callable[[Value], object], values: Iterable[Value]) -> None:
+def each[Value](function: Callable[[Value], object], values: Iterable[Value]) -> None:
     """In several threads, few values ahead: there may be millions."""
     left = iter(values)
     lock = threading.Lock()

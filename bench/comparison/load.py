@@ -1,7 +1,5 @@
 """Measures one piece of work on one server: wrk sends HTTP, redis-benchmark speaks to Redis."""
 
-from __future__ import annotations
-
 import csv
 import dataclasses
 import http.client

@@ -3,8 +3,6 @@
 No existing cgroup is changed. In version 2 that works only where the own group already gives its children the memory controller.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import pathlib

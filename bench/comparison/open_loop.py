@@ -8,11 +8,11 @@ import os
 import random
 import time
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, NamedTuple, Union
+from typing import Any, NamedTuple
 
 TIMEOUT_S = 10.0
 CONNECTIONS_KEPT = 400  # for each port; with few, every burst would also measure new connections
-Port = Union[int, tuple[str, int]]  # on loopback, or with its host
+Port = int | tuple[str, int]  # on loopback, or with its host
 
 
 class Client(NamedTuple):

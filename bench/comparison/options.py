@@ -1,7 +1,5 @@
 """The options of bench/compare."""
 
-from __future__ import annotations
-
 import argparse
 import pathlib
 import shlex

@@ -1,6 +1,4 @@
 """Writes the saved results into docs/reference/performance.md, docs/internals/benchmarks.md, their charts, and the README's figures."""
-from __future__ import annotations
-
 import argparse
 import pathlib
 import re

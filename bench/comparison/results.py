@@ -1,6 +1,4 @@
 """The published measurements: a JSON file for each part in bench/results, from which the docs are written."""
-from __future__ import annotations
-
 import json
 import pathlib
 import re

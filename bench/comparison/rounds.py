@@ -1,7 +1,5 @@
 """Rounds in which every server does each piece of work in turn, in a new order each time."""
 
-from __future__ import annotations
-
 import dataclasses
 import http.client
 import random

@@ -1,7 +1,5 @@
 """Stator beside itself: with more items, tables, partitions and threads."""
 
-from __future__ import annotations
-
 import argparse
 import dataclasses
 import functools

@@ -1,7 +1,5 @@
 """The throughput of one table on clusters of several sizes. Each node has a small CPU quota, so one machine stands for several."""
 
-from __future__ import annotations
-
 import argparse
 import concurrent.futures
 import contextlib

@@ -1,7 +1,5 @@
 """bench/vectors.py --dot-product: the recall of queries that weigh the components differently than the stored vectors do."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Stator's side of bench/vectors.py: one process with one vector index, whose state is read from its metrics."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import pathlib

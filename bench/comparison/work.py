@@ -1,7 +1,5 @@
 """What is asked of the servers: each piece of work as templates of requests, which requests.lua fills in."""
 
-from __future__ import annotations
-
 import base64
 import dataclasses
 import json

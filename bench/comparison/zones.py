@@ -1,7 +1,5 @@
 """Nodes with a delay between them. Needs root."""
 
-from __future__ import annotations
-
 import contextlib
 import importlib
 import pathlib

@@ -103,7 +103,7 @@ std::string why_not_stopped(const ClusterState& state, const Sight& sight, model
   std::vector<std::string> down;
   std::vector<std::string> full;
   for (const auto& [id, record] : state.nodes) {
-    const ReplicaAbilities& any_replica = abilities_of({sight.of(id).live, sight.of(id).verdict});
+    const ReplicaAbilities any_replica = abilities_of({sight.of(id).live, sight.of(id).verdict});
     if (id != node && !any_replica.stores) (any_replica.votes ? full : down).push_back("node " + std::to_string(id.value));
   }
   std::vector<std::string> causes;

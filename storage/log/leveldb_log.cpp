@@ -4,6 +4,8 @@
 // of a log: its first index is in the base row, and scans start at it.
 #include "storage/log/leveldb_log.h"
 
+#include <bit>
+
 #include "storage/files/slice.h"
 #include "storage/log/log_rows.h"
 
@@ -132,7 +134,7 @@ LogStore::EntriesOrGap LevelDbLog::read_entries(ReplicaAddress replica, Index fr
   std::string key = entry_key(replica, from);
   rows->Seek(slice(key));
   for (Index index = from; index <= to; ++index, rows->Next()) {
-    const uint64_t big = __builtin_bswap64(index);
+    const uint64_t big = std::byteswap(index);
     key.replace(kLogKeyPrefix, sizeof big, reinterpret_cast<const char*>(&big), sizeof big);
     if (!rows->Valid() || view(rows->key()) != key) {
       if (!rows->status().ok()) {

@@ -3,6 +3,7 @@
 // Entries that a cut drops are deleted a few at a time with the writes that follow (a snapshot may drop
 // 100,000 at once); the base row remembers where they begin, so that a restart goes on with it.
 #include <algorithm>
+#include <bit>
 
 #include "storage/files/slice.h"
 #include "storage/log/leveldb_log.h"
@@ -19,7 +20,7 @@ class EntryKey {
  public:
   explicit EntryKey(ReplicaAddress address) : key_(entry_key(address, 0)) {}
   std::string_view at(Index index) {
-    const uint64_t big = __builtin_bswap64(index);
+    const uint64_t big = std::byteswap(index);
     key_.replace(kLogKeyPrefix, sizeof big, reinterpret_cast<const char*>(&big), sizeof big);
     return key_;
   }

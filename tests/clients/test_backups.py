@@ -144,7 +144,7 @@ def test_listed_backups(client):
         assert [backup["BackupArn"] for backup in rest["BackupSummaries"]] == arns[2:]
         assert "LastEvaluatedBackupArn" not in rest
         assert client.list_backups(TableName=table, BackupType="SYSTEM")["BackupSummaries"] == []
-        yesterday = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(days=1)
+        yesterday = datetime.datetime.now(datetime.UTC) - datetime.timedelta(days=1)
         assert client.list_backups(TableName=table, TimeRangeUpperBound=yesterday)["BackupSummaries"] == []
         assert len(client.list_backups(TableName=table, TimeRangeLowerBound=yesterday)["BackupSummaries"]) == 3
 

@@ -17,7 +17,6 @@ TESTS = pathlib.Path(__file__).with_name("java")
 
 @pytest.mark.timeout(1200)
 def test_java(server, tmp_path):
-    subprocess.run([ROOT / "deploy/install", "java"], check=True, timeout=600)
     environment = os.environ | {"STATOR_ENDPOINT": server.endpoint, "AWS_EC2_METADATA_DISABLED": "true"}
     command = ["mvn", "--batch-mode", "--no-transfer-progress", "--file", str(TESTS / "pom.xml"), "test"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=1200, env=environment)
@@ -33,7 +32,6 @@ def test_java(server, tmp_path):
 
 @pytest.mark.timeout(1200)
 def test_the_example_for_test_suites(tmp_path):
-    subprocess.run([ROOT / "deploy/install", "java"], check=True, timeout=600)
     (tmp_path / "pom.xml").write_text(re.sub("<directory>.*</directory>", "", (TESTS / "pom.xml").read_text()))
     shutil.copytree(ROOT / "examples/testing", tmp_path / "src/test/java")
     shutil.copytree(ROOT / "examples/music", tmp_path / "examples/music")

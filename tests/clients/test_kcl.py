@@ -20,7 +20,6 @@ KEYS = {"AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any", "AWS_EC2_MET
 
 def classpath():
     """Of the compiled consumer and all that it needs."""
-    subprocess.run([ROOT / "deploy/install", "java"], check=True, timeout=600)
     file = BUILT / "classpath"
     maven = ["mvn", "--batch-mode", "--no-transfer-progress", "--quiet", "--file", SOURCE / "pom.xml"]
     goals = ["compile", "dependency:build-classpath", f"-Dmdep.outputFile={file}"]

@@ -70,7 +70,7 @@ def test_each_view_shows_its_images(client, streams, view):
             assert re.fullmatch(r"[0-9a-f]{32}", record["eventID"])
             assert (record["eventSource"], record["eventVersion"], record["awsRegion"]) == ("aws:dynamodb", "1.1", "us-east-1")
             assert "userIdentity" not in record
-            age = datetime.datetime.now(datetime.timezone.utc) - record["dynamodb"]["ApproximateCreationDateTime"]
+            age = datetime.datetime.now(datetime.UTC) - record["dynamodb"]["ApproximateCreationDateTime"]
             assert datetime.timedelta(seconds=-2) < age < datetime.timedelta(minutes=10)
         assert len({record["eventID"] for record in records}) == 3
 

@@ -1,7 +1,5 @@
 """A bulk put whose bucket is a folder: writes its input, follows it, and reads its output."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import pathlib

@@ -64,7 +64,7 @@ class Containers:
 
     def start(
         self, name: str, host: int, command: Sequence[str], environment: Mapping[str, str], mounts: Mapping[str, pathlib.Path]
-    ) -> "subprocess.Popen[bytes]":
+    ) -> subprocess.Popen[bytes]:
         """`mounts`: by the path in the container. One outside MOUNT_ROOTS becomes the working directory."""
         steps = [["mount", "--bind", str(self.folder / "resolv.conf"), "/etc/resolv.conf"]]
         steps += [["mount", "-t", "tmpfs", "none", root] for root in MOUNT_ROOTS]

@@ -1,7 +1,5 @@
 """Counts the instructions and the memory that one input takes, with tests/cost/cost_probe.cpp under callgrind."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import pathlib

@@ -96,6 +96,12 @@ def base(suite):
     return folder
 
 
+def micromamba():
+    found = shutil.which("micromamba")
+    assert found, "install micromamba, because a new system gets its compiler from conda-forge"
+    return os.path.realpath(found)
+
+
 def mirror():
     """Where this machine gets Debian's packages from, as its apt says."""
     told = _run("apt-get", "indextargets", "--format", "$(RELEASE) $(REPO_URI)", "Created-By: Packages")
@@ -189,7 +195,8 @@ class Debian:
         _run("cp", "-a", source, self.path(to))
 
     def clone(self, to):
-        """The commit that is checked out here."""
+        """The commit that is checked out here, and micromamba, with which it fetches its compiler."""
+        self.copy(micromamba(), "usr/local/bin/micromamba")
         with tempfile.TemporaryDirectory(dir=BASES) as folder:
             _run("git", "clone", "-q", f"file://{ROOT}", f"{folder}/clone")
             self.copy(f"{folder}/clone", to)

@@ -16,6 +16,7 @@ from harness.server import ROOT
 from harness.waiting import DEADLINE_S, wait_until
 
 BASE_IMAGES = ["docker.io/library/debian:12", "docker.io/library/debian:12-slim"]
+MICROMAMBA_IMAGE = "docker.io/mambaorg/micromamba:2"
 
 
 class Store:
@@ -39,6 +40,9 @@ class Store:
     def add_debian(self):
         self.add_image(BASE_IMAGES[0], debian.base("bookworm"), "/")
         self.buildah("tag", *BASE_IMAGES)
+
+    def add_micromamba(self):
+        self.add_image(MICROMAMBA_IMAGE, debian.micromamba(), "/bin/micromamba")
 
     def build(self, name, dockerfile):
         """Builds with the checkout as the context, and with this machine's cache of packages."""

@@ -20,7 +20,7 @@ class ControlPlane:
         self._processes: list[subprocess.Popen[bytes]] = []
 
     def start(self) -> None:
-        subprocess.run([ROOT / "tests/tools/conda", "kubernetes", *PACKAGES], check=True)
+        subprocess.run([ROOT / "deploy/conda", "kubernetes", *PACKAGES], check=True)
         port, *others = free_ports(3)
         etcd, peer = (f"http://127.0.0.1:{one}" for one in others)
         self._write_credentials(port)

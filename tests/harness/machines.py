@@ -35,6 +35,7 @@ class Machines:
         self.folder = folder
         (folder / "bin").mkdir(parents=True)
         shutil.copy(BINARY, folder / "bin/stator")
+        (folder / "bin/runtime").symlink_to(BINARY.with_name("runtime"))
         (folder / "bin/systemctl").write_text(SYSTEMCTL)
         for name in ("bin", "bin/stator", "bin/systemctl"):
             (folder / name).chmod(0o755)
@@ -71,7 +72,7 @@ class Machines:
             printf '127.0.0.1 localhost\\n10.0.0.{number} db{number}\\n' >/etc/hosts; sed -i /^stator:/d /etc/passwd /etc/group""",
         )
 
-    def attempt(self, number: int, script: str) -> "subprocess.CompletedProcess[str]":
+    def attempt(self, number: int, script: str) -> subprocess.CompletedProcess[str]:
         """Types the script into a shell of root. The result's stdout has all output."""
         spaces = f"/proc/{self._holder.pid}/ns"
         command = ["nsenter", f"--net={spaces}/net", f"--mount={spaces}/mnt", f"--pid={spaces}/pid_for_children"]

@@ -1,7 +1,5 @@
 """The items and the stream of one table, in memory, with every liberty that the reference of DynamoDB Streams allows."""
 
-from __future__ import annotations
-
 import collections
 import dataclasses
 import threading

@@ -1,7 +1,5 @@
 """Faults with which a node goes on running, and what the cluster has to make of each."""
 
-from __future__ import annotations
-
 import dataclasses
 import errno
 import re

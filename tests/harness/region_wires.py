@@ -1,7 +1,5 @@
 """A network between single-process regions that can be cut, delayed and narrowed: TCP relays on loopback."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import queue

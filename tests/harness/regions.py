@@ -1,7 +1,5 @@
 """Regions under test: single processes that are paired by `stator region`, and the launcher's `--regions`."""
 
-from __future__ import annotations
-
 import json
 import pathlib
 import random

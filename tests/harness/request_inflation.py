@@ -1,7 +1,5 @@
 """Requests in which one list, map, string, value or expression has any size. They are derived from the operations' shapes."""
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import functools

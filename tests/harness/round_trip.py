@@ -5,8 +5,6 @@ The server that has the table is only read and asked for one backup, which is de
 server, with a copy of that backup as its archive.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import functools

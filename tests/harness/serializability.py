@@ -4,6 +4,7 @@ own to lists, so the final lists say in which order their writers came (after El
 import bisect
 import dataclasses
 import graphlib
+import itertools
 
 DONE, CANCELED, UNKNOWN = "done", "canceled", "unknown"
 
@@ -32,7 +33,7 @@ def anomaly(seen, lists):
             return f"{one.number} was said to be cancelled, and is there"
     before = {one.number: set() for one in seen}
     for numbers in lists.values():
-        for earlier, later in zip(numbers, numbers[1:]):
+        for earlier, later in itertools.pairwise(numbers):
             before[later].add(earlier)
     done = sorted((one for one in seen if one.outcome == DONE), key=lambda one: one.ended)
     ends = [one.ended for one in done]

@@ -4,8 +4,6 @@ Each item's history has to be linearizable, no refused write may take effect, an
 A later write could hide a refused one that took effect, so calls also put receipts: items that nothing else writes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

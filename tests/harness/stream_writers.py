@@ -1,7 +1,5 @@
 """Writers of a table whose stream is followed while things go wrong, and the comparison of its records with their calls."""
 
-from __future__ import annotations
-
 import collections
 import dataclasses
 import functools

@@ -1,7 +1,5 @@
 """Reads model/table_fields.h, so that tests expect of each restore, replica and copy what that list declares."""
 
-from __future__ import annotations
-
 import functools
 import re
 

@@ -3,9 +3,9 @@
 import functools
 import pathlib
 import sys
+import tomllib
 
 import pytest
-import tomllib
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 MARKS = tomllib.loads((TESTS / "tiers.toml").read_text())

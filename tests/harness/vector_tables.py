@@ -1,7 +1,5 @@
 """Tables with the key pk and vector indexes on the attribute v, for tests of their definitions and writes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.regions import when_free

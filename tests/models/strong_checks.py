@@ -1,7 +1,5 @@
 """What the model of strong tables promises its clients: the meaning of each request, and linearizability."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

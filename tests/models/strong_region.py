@@ -1,7 +1,5 @@
 """A region of a strong table: its partitions, and the host that evaluates requests and applies the journal."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from strong_checks import WRITES, Request, require

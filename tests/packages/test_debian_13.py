@@ -1,4 +1,4 @@
-"""Debian 13's compiler accepts the server's sources with that system's headers. It generates no code here, which saves most of the
+"""The server's sources compile with the headers of Debian 13's libraries. The compiler generates no code here, which saves most of the
 time. test_quickstart.py builds and tests everything there."""
 
 import concurrent.futures

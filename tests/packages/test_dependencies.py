@@ -5,6 +5,7 @@ import pathlib
 import shutil
 
 import pytest
+from harness.server import ROOT
 from proof import run
 
 DOCKER = "docker compose -f deploy/compose.yaml up"
@@ -15,9 +16,10 @@ def programs(tmp_path, monkeypatch):
     """The only folder on the PATH. It has the programs of this system, except for apt and dpkg."""
     folder = tmp_path / "bin"
     folder.mkdir()
-    for program in pathlib.Path("/usr/bin").iterdir():
-        if not program.name.startswith(("apt", "dpkg")):
-            (folder / program.name).symlink_to(program)
+    newer = [pathlib.Path(shutil.which(name)) for name in ("cc", "c++", "g++", "cmake")]
+    for name, program in {program.name: program for program in [*pathlib.Path("/usr/bin").iterdir(), *newer]}.items():
+        if not name.startswith(("apt", "dpkg")):
+            (folder / name).symlink_to(program)
     monkeypatch.setenv("PATH", str(folder))
     return folder
 
@@ -32,10 +34,26 @@ def test_libraries_that_are_present_are_used_without_apt(programs, tmp_path):
 
 
 def test_missing_programs_are_named_without_apt(programs):
-    (programs / "cmake").unlink()
+    (programs / "git").unlink()
     (programs / "ninja").unlink()
     output = run("deploy/quickstart", "--build-only", fails=True)
-    assert "yourself: cmake ninja\n" in output and DOCKER in output
+    assert "yourself: ninja git\n" in output and DOCKER in output
+
+
+def old_compiler(folder):
+    (folder / "g++").unlink()
+    (folder / "g++").write_text("#!/bin/sh\necho 15.2.0\n")
+    (folder / "g++").chmod(0o755)
+
+
+def test_an_old_compiler_is_named_with_the_remedy(programs, tmp_path, monkeypatch):
+    monkeypatch.delenv("CXX", raising=False)
+    shutil.copytree(ROOT / "deploy", tmp_path / "deploy", symlinks=True, ignore=shutil.ignore_patterns("cluster"))
+    shutil.copy(ROOT / ".python-version", tmp_path)
+    assert str(programs) in run("deploy/toolchain", "gcc", "cmake", cwd=tmp_path)
+    old_compiler(programs)
+    output = run("deploy/toolchain", "gcc", cwd=tmp_path, fails=True)
+    assert "needs GCC 16" in output and "install micromamba" in output
 
 
 def test_all_missing_libraries_are_named_at_once(programs, tmp_path):

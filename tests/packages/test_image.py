@@ -23,7 +23,9 @@ def store(tmp_path_factory, long_run):
     with contextlib.closing(images.Store(tmp_path_factory.mktemp("images"))) as store:
         store.add_debian()
         dockerfile = ROOT / "deploy/Dockerfile"
-        if not long_run:
+        if long_run:
+            store.add_micromamba()
+        else:
             # Without a stage of that name, `COPY --from=build` reads this image.
             store.add_image("build", package("deb"), "/stator/build/packages/")
             text = dockerfile.read_text()

@@ -77,9 +77,7 @@ def installed(tmp_path_factory, node):
     folder = tmp_path_factory.mktemp("node")
     file = package("npm")
     with pytest.MonkeyPatch.context() as patch:
-        # Under Debian's old Node.js, npm leaves out vitest's native parts. Under another, Debian's npm needs the path of its modules.
         patch.setenv("PATH", str(node.parent), prepend=":")
-        patch.setenv("NODE_PATH", "/usr/share/nodejs")
         run("cp", "-aT", npm.install(SOURCE, ROOT / "build/node-project"), folder)
         run("npm", "install", "--save-dev", "--prefer-offline", "--ignore-scripts", "--no-audit", file, cwd=folder)
     yield folder

@@ -8,7 +8,7 @@ from proof import run
 
 PROJECT = {
     "CMakeLists.txt": """
-        cmake_minimum_required(VERSION 3.25)
+        cmake_minimum_required(VERSION 4.4)
         project(small CXX)
         list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
         set(STATOR_UNIT_KB 300)
@@ -44,7 +44,8 @@ def test_the_training_fails_without_a_server():
 def project(tmp_path):
     for folder in ("cmake", "deploy"):
         shutil.copytree(ROOT / folder, tmp_path / folder, ignore=shutil.ignore_patterns("cluster"))
-    shutil.copy(ROOT / "CMakePresets.json", tmp_path)
+    for name in ("CMakePresets.json", ".python-version"):
+        shutil.copy(ROOT / name, tmp_path)
     for path, text in PROJECT.items():
         (tmp_path / path).parent.mkdir(exist_ok=True)
         (tmp_path / path).write_text(text + "\n")

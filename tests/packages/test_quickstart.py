@@ -1,4 +1,4 @@
-"""README.md's two commands on a Debian that has nothing, as an ordinary user with sudo runs them; then `pip install` of the clone."""
+"""README.md's two commands on a Debian that has only micromamba, as an ordinary user with sudo runs them; then `pip install` of the clone."""
 
 import re
 
@@ -79,7 +79,8 @@ PROGRAM""")
 
 
 def test_pip_installs_a_clone(clone, user):
-    clone.run("deploy/install build && deploy/install python", cwd=CLONE, online=True, **user)
-    clone.run(f"python3 -m venv ~/venv && ~/venv/bin/pip install 'git+file://{CLONE}'", online=True, CC="cc", CXX="c++", **user)
+    clone.run("deploy/install build", cwd=CLONE, online=True, **user)
+    tools = f"PATH=$({CLONE}/deploy/toolchain gcc python)"
+    clone.run(f"{tools} && python3 -m venv ~/venv && ~/venv/bin/pip install 'git+file://{CLONE}'", online=True, CC="cc", CXX="c++", **user)
     program = "import stator\nwith stator.Server(in_memory=True) as server: print(server.client().list_tables()['TableNames'])"
     assert clone.run(f'~/venv/bin/python -c "{program}"', **user) == "[]\n"

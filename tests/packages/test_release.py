@@ -10,7 +10,7 @@ from proof import run
 
 @pytest.fixture
 def actionlint():
-    run("tests/tools/conda", "actionlint", "actionlint=1.7.12")
+    run("deploy/conda", "actionlint", "actionlint=1.7.12")
     return ROOT / "build/actionlint/bin/actionlint"
 
 

@@ -16,7 +16,7 @@ def record_of(command, unit, compiler_options):
         return subprocess.run(words, cwd=ROOT, capture_output=True, check=False).stdout
 
     # Unlike ordinary preprocessing, this keeps macros and comments, such as NOLINT.
-    source = output("clang++-19", "-E", "-frewrite-includes", *compiler_options, unit)
+    source = output("clang++-22", "-E", "-frewrite-includes", *compiler_options, unit)
     inputs = b"\0".join([*map(os.fsencode, command), output(command[0], "--version"), (ROOT / ".clang-tidy").read_bytes(), source])
     inputs = inputs.replace(bytes(unit), b"UNIT").replace(bytes(ROOT), b"ROOT")  # Other clones share the records.
     folder = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "stator-lint"

@@ -68,6 +68,12 @@ def folder_of(path):
     return path.split("/")[0]
 
 
+@functools.cache
+def standard_library_option():
+    """Makes clang's tools read the headers of the GCC on the PATH, instead of those of the system's."""
+    return "--gcc-install-dir=" + subprocess.check_output(["g++", "-print-file-name="], text=True).strip()
+
+
 def header_options(command):
     """The options of a compiler's command line that say where headers are and what they see, for clang's tools."""
-    return [part for option in re.findall(r"(?:-isystem |-I|-D)\S+", command) for part in option.split()]
+    return [standard_library_option(), *(part for option in re.findall(r"(?:-isystem |-I|-D)\S+", command) for part in option.split())]

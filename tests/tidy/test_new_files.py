@@ -29,8 +29,8 @@ def test_the_list_of_older_files_only_shrinks():
 
 
 def test_cpp_is_formatted():
-    """`clang-format-19 -i FILE` repairs it."""
-    run("clang-format-19", "--dry-run", "--Werror", *new(code()))
+    """`clang-format-22 -i FILE` repairs it."""
+    run("clang-format-22", "--dry-run", "--Werror", *new(code()))
 
 
 def compiler_options():
@@ -50,9 +50,9 @@ def clang_tidy(paths, whole, *options):
         lines += [f"#define LLVMFuzzerTestOneInput fuzz_target_{number}", f'#include "{path}"', "#undef LLVMFuzzerTestOneInput"]
     whole.write_text("\n".join(lines) + "\n")
     checked = "|".join(re.escape(path) for path in paths)
-    flags = ["-std=c++20", "-ferror-limit=0", "-Werror=thread-safety", "-include", f"{ROOT}/schemas/kj_clang.h", f"-I{ROOT}"]
+    flags = ["-std=c++23", "-ferror-limit=0", "-Werror=thread-safety", f"-I{ROOT}"]
     flags += compiler_options()
-    command = ["clang-tidy-19", "--quiet", "--warnings-as-errors=*", f"--header-filter=({checked})$"]
+    command = ["clang-tidy-22", "--quiet", "--warnings-as-errors=*", f"--header-filter=({checked})$"]
     command += [f"--config-file={ROOT}/.clang-tidy", *options, whole, "--", *flags]
     record = record_of(command, whole, flags)
     if not record.exists():

@@ -54,8 +54,8 @@ def foreign_names(unit, sources, options):
         here = f'isExpansionInFileMatching("(^|/){source}$")'
         foreign = f'namedDecl(isInAnonymousNamespace(), isExpansionInFileMatching("[.]cpp$"), unless({here}))'
         matchers.append(f"expr({here}, anyOf(declRefExpr(to({foreign})), cxxConstructExpr(hasDeclaration({foreign}))))")
-    command = ["clang-query-19", "-c", f"match expr(isExpansionInFileMatching(\"[.]cpp$\"), anyOf({', '.join(matchers)}, unless(anything())))", str(unit)]
-    flags = ["-std=c++20", "-w", "-include", f"{ROOT}/schemas/kj_clang.h", *options]
+    command = ["clang-query-22", "-c", f"match expr(isExpansionInFileMatching(\"[.]cpp$\"), anyOf({', '.join(matchers)}, unless(anything())))", str(unit)]
+    flags = ["-std=c++23", "-w", *options]
     done = subprocess.run([*command, "--", *flags], capture_output=True, text=True, check=False)
     assert re.search(r"^\d+ match(es)?\.$", done.stdout, re.MULTILINE) and "error:" not in done.stderr, done.stdout + done.stderr
     return re.findall(r'^(\S+:\d+):\d+: note: "root" binds here', done.stdout, re.MULTILINE)

@@ -51,7 +51,7 @@ class Reporter:
         self._new_requests()
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_runtest_makereport(self) -> Generator[None, Any, None]:
+    def pytest_runtest_makereport(self) -> Generator[None, Any]:
         report = (yield).get_result()
         requests = self._new_requests()[-_REQUESTS_SHOWN:] if report.failed else []
         lines = [f"{one['operation']} {one.get('table', '')}: {one['error']} {one.get('message', '')!r}" for one in requests]

@@ -15,13 +15,12 @@ import threading
 import urllib.parse
 from collections.abc import Sequence
 from types import TracebackType
-from typing import IO, TYPE_CHECKING, Any, Literal
+from typing import IO, TYPE_CHECKING, Any, Literal, Self
 
 import boto3
 
 if TYPE_CHECKING:
     from mypy_boto3_dynamodb import DynamoDBClient, DynamoDBServiceResource
-    from typing_extensions import Self
 
 REGION = "us-east-1"
 DUMMY_KEYS = ("any", "any")

@@ -7,12 +7,9 @@ import http.client
 import json
 import urllib.parse
 import uuid
-from typing import TYPE_CHECKING
+from typing import Self
 
 from stator.server import Server, ServerError, admin_call
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 _FAILURES = (OSError, ValueError, http.client.HTTPException, ServerError)
 
