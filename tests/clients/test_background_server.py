@@ -1,6 +1,6 @@
 """Servers in a project's folder: `serve --detach`, `stator stop`, their status, and what Git sees of their data."""
 
-import contextlib
+import ctypes
 import json
 import os
 import re
@@ -14,6 +14,7 @@ from harness.server import ROOT
 from harness.waiting import wait_until
 
 stator = decoys.stator  # a fixture
+LIBC = ctypes.CDLL(None)  # Portable builds of Python lack os.pidfd_open.
 
 
 @pytest.fixture
@@ -24,14 +25,13 @@ def detach(stator, tmp_path):
     def start(*flags, **options):
         port, admin_port = ports.free_ports(2)
         done = stator("serve", "--detach", "--port", port, "--admin-port", admin_port, *flags, TMPDIR=str(tmp_path), **options)
-        processes.extend(os.pidfd_open(int(pid)) for pid in re.findall(r"\(pid (\d+)\)", done.stdout))
+        processes.extend(LIBC.pidfd_open(int(pid), 0) for pid in re.findall(r"\(pid (\d+)\)", done.stdout))
         done.port, done.url = port, f"http://127.0.0.1:{port}"
         return done
 
     yield start
     for process in processes:
-        with contextlib.suppress(ProcessLookupError):
-            signal.pidfd_send_signal(process, signal.SIGKILL)
+        LIBC.pidfd_send_signal(process, signal.SIGKILL, None, 0)  # It fails if the server has ended.
         os.close(process)
 
 
