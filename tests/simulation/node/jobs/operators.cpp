@@ -145,10 +145,13 @@ class OperatorTasks final : public Operators {
       bytes[draw(bytes.size())] ^= 1;
       if (chance(500)) world_.backup_store.objects.erase(name);
     }
+    const uint64_t reads_while_absent = world_.backup_store.reads_while_absent;
     const Filling job = restore_from(client, arn);
     const auto failure = await_filled(world_, client, job.table);
     if (!failure) throw Violation("a backup whose items are damaged or missing is restored");
-    if (failure->find("/items/") == std::string::npos && !was_misled(job.wrong_answers))
+    // The reason is that of the last attempt, which misses another object if the archive is away just then.
+    const bool was_away = world_.backup_store.reads_while_absent != reads_while_absent;
+    if (failure->find("/items/") == std::string::npos && !was_misled(job.wrong_answers) && !was_away)
       throw Violation("a restore fails without its reason: " + *failure);
     world_.perform(client, "DeleteBackup", "{" + backup_member(arn) + "}", {ErrorCode::kBackupNotFound});
   }

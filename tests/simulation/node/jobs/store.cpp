@@ -39,6 +39,7 @@ class HostStore final : public archive::ObjectStore {
   Result<std::string> get(const std::string& name) const override {
     note_call(name);
     if (!arrives()) return store_unreachable();
+    if (absent()) ++store_.reads_while_absent;
     auto bytes = absent() ? no_such_object(name) : store_.get(name);
     // Nothing can be done without the label, so it is spared, or the other reads would rarely be reached.
     if (!bytes || store_.trouble != Trouble::kFlaky || name == archive::kLabelName || chance(200)) return bytes;

@@ -41,6 +41,7 @@ class Store final : public archive::ObjectStore {
   Trouble trouble = Trouble::kNone;
   Nanos slow_until = 0;        // calls take up to a second
   uint64_t wrong_answers = 0;  // that it gave while it was flaky
+  uint64_t reads_while_absent = 0;
   // Is told of each call for an object of items or changes, which only jobs make. Must not sleep.
   std::function<void(const Host& caller)> called_by_job;
   // If set, the next write that replaces an object fails and is kept here, as if the network still had it.
