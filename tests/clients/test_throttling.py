@@ -144,6 +144,14 @@ def test_of_a_batch_of_writes_what_there_is_throughput_for(limited):
     assert reason_of(response)[1] == f"arn:aws:dynamodb:us-east-1:000000000000:table/{table}"
 
 
+def test_a_throttled_statement_of_a_batch_has_no_item(limited):
+    table = make_table(limited)
+    use_up_writes(limited, table)
+    statements = [{"Statement": f"INSERT INTO \"{table}\" VALUE {{'pk': 'new{n}', 'v': '{'x' * 4000}'}}"} for n in range(25)]
+    errors = [one["Error"] for one in limited.batch_execute_statement(Statements=statements)["Responses"] if "Error" in one]
+    assert errors and all(one["Code"] == "ProvisionedThroughputExceeded" and "Item" not in one for one in errors)
+
+
 def test_of_a_batch_of_reads_what_there_is_throughput_for(limited):
     table = make_table(limited, write=1000)
     for n in range(100):

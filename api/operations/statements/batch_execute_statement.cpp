@@ -210,7 +210,7 @@ void BatchExecuteStatement::write_answer(const Request& request, const Answer& a
       out.key("Error").begin_object();
       out.key("Code").string(code_of(error->code));
       out.key("Message").string(error->message);
-      if (error->item) out.key("Item").item(*error->item);
+      if (error->item && reached_item(error->code)) out.key("Item").item(*error->item);
       out.end_object();
       if (reached_item(error->code)) out.key("TableName").string(statement.table_given);
     } else {
