@@ -94,7 +94,8 @@ def test_a_loader_that_starts_again_begins_with_an_empty_table(own_server, tmp_p
         server.args = ["--init", project]
         server.start()
     assert states(server.client()) == ["seeded"] * 30
-    assert "load was interrupted" not in server.log_tail(), "the loader has waited for the timeout"
+    # A node recognizes its own load. A command has to wait for the timeout, because the load may be that of another command.
+    assert ("load was interrupted" in server.log_tail()) == (loader == "command")
 
 
 def start_slow_command(server, folder, batches, delay_ms):

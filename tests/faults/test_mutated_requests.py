@@ -28,9 +28,10 @@ BATCH = 50
 SAMPLED_TABLES = 3
 # The condition makes the server work out the keys and attributes of each request. It would refuse the two actions that have none.
 DENIAL = {"Effect": "Deny", "NotAction": ["dynamodb:SearchVectors", "dynamodb:BulkPutItems"], "Resource": "*"}
+KEY_DENIAL = DENIAL | {"NotAction": [*DENIAL["NotAction"], "dynamodb:PartiQLSelect"]}  # A SELECT that scans reads every key.
 RIGHTS = [
     allow("*"),
-    DENIAL | {"Condition": {"ForAnyValue:StringEquals": {"dynamodb:LeadingKeys": "no"}}},
+    KEY_DENIAL | {"Condition": {"ForAnyValue:StringEquals": {"dynamodb:LeadingKeys": "no"}}},
     DENIAL | {"Condition": {"ForAnyValue:StringEquals": {"dynamodb:Attributes": "no"}}},
 ]
 
