@@ -162,4 +162,4 @@ class Server {
   }
 }
 
-module.exports = { Server };
+exports.Server = Server;

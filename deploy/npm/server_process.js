@@ -106,4 +106,4 @@ class ServerProcess {
   }
 }
 
-module.exports = { ServerProcess };
+exports.ServerProcess = ServerProcess;

@@ -52,4 +52,4 @@ class SharedDatabase {
   }
 }
 
-module.exports = { SharedDatabase };
+exports.SharedDatabase = SharedDatabase;

@@ -84,4 +84,4 @@ class TestFile {
   }
 }
 
-module.exports = { TestFile };
+exports.TestFile = TestFile;
