@@ -194,9 +194,12 @@ class Debian:
         """A file or folder of this machine, to the path `to` of the system."""
         _run("cp", "-a", source, self.path(to))
 
+    def add_micromamba(self):
+        self.copy(micromamba(), "usr/local/bin/micromamba")
+
     def clone(self, to):
         """The commit that is checked out here, and micromamba, with which it fetches its compiler."""
-        self.copy(micromamba(), "usr/local/bin/micromamba")
+        self.add_micromamba()
         with tempfile.TemporaryDirectory(dir=BASES) as folder:
             _run("git", "clone", "-q", f"file://{ROOT}", f"{folder}/clone")
             self.copy(f"{folder}/clone", to)

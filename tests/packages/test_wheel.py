@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from harness.server import ROOT
 from proof import has_monitoring_files, loads_libcurl, package, version
 
 pytestmark = pytest.mark.timeout(3300)  # making the wheel may build the server
@@ -43,8 +44,11 @@ def test_store(stator_client, time):
 def python(systems):
     """A system with Python, and a virtual environment in /opt/venv."""
     debian = systems()
-    debian.install("python3-venv", "git")
-    debian.run("python3 -m venv /opt/venv")
+    debian.install("git")
+    debian.add_micromamba()
+    wanted = (ROOT / ".python-version").read_text().strip()
+    debian.run(f"micromamba create --yes --prefix /opt/python --override-channels --channel conda-forge python={wanted}", online=True)
+    debian.run("/opt/python/bin/python3 -m venv /opt/venv")
     return debian
 
 
