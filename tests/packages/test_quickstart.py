@@ -81,6 +81,6 @@ PROGRAM""")
 def test_pip_installs_a_clone(clone, user):
     clone.run("deploy/install build", cwd=CLONE, online=True, **user)
     tools = f"PATH=$({CLONE}/deploy/toolchain gcc python)"
-    clone.run(f"{tools} && python3 -m venv ~/venv && ~/venv/bin/pip install 'git+file://{CLONE}'", online=True, CC="cc", CXX="c++", **user)
+    clone.run(f"{tools} && python3 -m venv ~/venv && ~/venv/bin/pip install 'git+file://{CLONE}'", online=True, **user)
     program = "import stator\nwith stator.Server(in_memory=True) as server: print(server.client().list_tables()['TableNames'])"
     assert clone.run(f'~/venv/bin/python -c "{program}"', **user) == "[]\n"
