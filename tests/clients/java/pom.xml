@@ -7,7 +7,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <awssdk>2.60.2</awssdk>
+    <awssdk>2.59.7</awssdk>
   </properties>
   <dependencies>
     <dependency>
