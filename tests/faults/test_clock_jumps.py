@@ -349,11 +349,19 @@ def test_a_discard_under_a_clock_that_was_ahead_reaches_no_later_record(own_serv
         command = [BINARY, "space", "discard", name, "--before", "now", "--admin", site.admins[0]]
         subprocess.run(command, env=os.environ | clock.environment(), capture_output=True, timeout=60, check=True)
 
-    site.put(control, "old")
+    def withdrawal_steps():
+        return int(re.search(r'^stator_job_steps_total\{kind="deleted_tables"\} (\d+)', server.metrics(), re.MULTILINE)[1])
+
+    for name in (table, control):
+        site.put(name, "old")
     site.set_clock(HOUR)
     discard(table)
+    wait_until(lambda: not records_of(table), "the first discard has been carried out")
     site.set_clock(0)
     site.put(table, "new")
+    # The server has an hour to withdraw the discard, and the next jump skips that hour.
+    steps = withdrawal_steps()
+    wait_until(lambda: withdrawal_steps() > steps + 2, "the job that withdraws discards has run")
     # Once the clock has passed the first discard, a second one shows that the streams have been trimmed.
     site.set_clock(HOUR + 700)
     discard(control)
