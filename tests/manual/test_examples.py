@@ -162,7 +162,7 @@ def test_the_examples_work(page, isolated, tmp_path):
     # Like the top of a clone in which deploy/quickstart has run.
     (tmp_path / "build").mkdir()
     (tmp_path / "build/release").symlink_to(BINARY.parent)
-    for name in (".python-version", "examples", "deploy", "monitoring", "tests", "build/venv", "build/toolchain"):
+    for name in (".python-version", "examples", "deploy", "monitoring", "tests", "build/venv"):
         (tmp_path / name).symlink_to(ROOT / name)
     (tmp_path / "examples.sh").write_text(PREPARE + OWN_SETUP.get(page, SAMPLE) + script_of(page) + FINISH)
     # Debian's own AWS CLI, which is older than those of PyPI.
