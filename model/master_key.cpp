@@ -56,7 +56,8 @@ bool is_text(std::string_view bytes) {
 
 MasterKeys::Key MasterKeys::key_of(std::string_view bytes) {
   STATOR_ASSERT(bytes.size() == kKeyBytes, "a master key has 32 bytes");
-  return {hex_of(view(mac(bytes, "stator key id")).substr(0, kIdBytes)), mac(bytes, "stator seal"), mac(bytes, "stator nonce")};
+  return {hex_of(view(mac(bytes, "stator key id")).substr(0, kIdBytes)), mac(bytes, "stator seal"), mac(bytes, "stator nonce"),
+          mac(bytes, "stator derive")};
 }
 
 MasterKeys MasterKeys::of_bytes(std::string_view bytes) { return MasterKeys(Keys{key_of(bytes)}); }
@@ -150,5 +151,12 @@ std::string MasterKeys::id_of(std::string_view sealed) {
 }
 
 bool MasterKeys::is_current(std::string_view sealed) const { return id_of(sealed) == id(); }
+
+std::vector<std::string> MasterKeys::derive(std::string_view purpose) const {
+  const std::shared_ptr<const Keys> keys = shared_->load();
+  std::vector<std::string> secrets;
+  for (const Key& key : *keys) secrets.emplace_back(view(mac(view(key.derivations), purpose)));
+  return secrets;
+}
 
 }  // namespace stator::model

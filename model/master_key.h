@@ -53,12 +53,16 @@ class MasterKeys {
   // Whether the key that seals now has sealed it; else it opens only as long as the older key is kept.
   bool is_current(std::string_view sealed) const;
 
+  // A secret of kKeyBytes from each key, in the order of ids(). It reveals neither that key nor the secret of another purpose.
+  std::vector<std::string> derive(std::string_view purpose) const;
+
  private:
   using Bytes = std::array<unsigned char, kKeyBytes>;
   struct Key {
     std::string id;
     Bytes cipher;  // derived, as the next: no key serves two purposes
     Bytes nonces;
+    Bytes derivations;
   };
   using Keys = std::vector<Key>;  // at least one
   explicit MasterKeys(Keys keys) : shared_(std::make_shared<Shared>(std::make_shared<const Keys>(std::move(keys)))) {}

@@ -28,6 +28,8 @@ constexpr auto kConnectionSymptoms = std::to_array<ConnectionSymptom>({
     {"signed certificate", ConnectionFault::kForeignCertificate, kShowsForeignCertificate},
     {"certificate signature failure", ConnectionFault::kForeignCertificate, kShowsForeignCertificate},
     {"alert unknown ca", ConnectionFault::kForeignCertificate, "does not trust the authority of its peer's certificate"},
+    {"master key", ConnectionFault::kNoCommonKey, "has no master key in common with its peer, or requires a certificate"},
+    {"alert handshake failure", ConnectionFault::kNoCertificate, kShowsNoCertificate},
     {"ended the tls handshake", ConnectionFault::kNoCertificate, kShowsNoCertificate},
     {"tls: connection reset", ConnectionFault::kNoCertificate, kShowsNoCertificate},
     {"dns", ConnectionFault::kOther, ""},
@@ -53,6 +55,9 @@ std::string_view connection_fault_advice(ConnectionFault fault) {
     case ConnectionFault::kSilent:
       return "Resume the node if it is suspended, or check its machine and the network. If its machine is gone for good, "
              "decommission it.";
+    case ConnectionFault::kNoCommonKey:
+      return "Find the node that reaches no other; it may be the one that you asked. Give it the others' --master-key and "
+             "--cluster-tls, and restart only that node.";
     case ConnectionFault::kNoCertificate:
       return "Find the node that reaches no other; it may be the one that you asked. Give it the others' --cluster-tls and "
              "--cluster-certs, and restart only that node.";

@@ -12,6 +12,7 @@ enum class ConnectionFault : uint8_t {
   kOther,
   kRefused,
   kSilent,
+  kNoCommonKey,
   kNoCertificate,
   kExpiredCertificate,  // of either side
   kForeignCertificate,  // likewise

@@ -167,7 +167,7 @@ std::string Bootstrap::why_not_joined() const {
   if (const auto refusal = refusal_.get(); !refusal->empty()) return "has not been admitted to the cluster: " + *refusal;
   const auto unreachable = unreachable_.get();
   return "has not joined a cluster yet. If no node has data, form a new one with `stator cluster init`. Otherwise check that "
-         "the other nodes run, and check --join and --cluster-certs" +
+         "the other nodes run, and check --join, --master-key and --cluster-certs" +
          (unreachable->empty() ? std::string() : " (" + *unreachable + ")");
 }
 
@@ -191,9 +191,12 @@ void Bootstrap::try_to_join(const JobStep& step) {
   link_->call_address(seed, cluster::kIdentify, {}, kJoinCallTimeout, [this, seed, step](const LinkAnswer& identified) {
     if (!identified.ok()) {
       unreachable_.set(net::to_string(seed) + ": " + identified.error().text);
-      if (is_rejected_certificate(monitoring::classify_connection_error(identified.error().text))) {
+      const monitoring::ConnectionFault fault = monitoring::classify_connection_error(identified.error().text);
+      if (const bool lacks_key = fault == monitoring::ConnectionFault::kNoCommonKey;
+          lacks_key || is_rejected_certificate(fault)) {
         static monitoring::LogLimiter limiter;
-        limiter.log_error("this node cannot join; check its --cluster-certs: {}", *unreachable_.get());
+        limiter.log_error("this node cannot join; check its {}: {}", lacks_key ? "--master-key" : "--cluster-certs",
+                          *unreachable_.get());
       }
       return step.fail(*unreachable_.get());
     }

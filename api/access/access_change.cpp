@@ -49,7 +49,7 @@ class Change {
         Command{"JoinGroup", &Change::join_group}, Command{"LeaveGroup", &Change::leave_group},
         Command{"AddRole", &Change::add_role},     Command{"RemoveRole", &Change::remove_role},
         Command{"PutPolicy", &Change::put_policy}, Command{"RemovePolicy", &Change::remove_policy},
-        Command{"ResealKey", &Change::reseal_key},
+        Command{"ResealKey", &Change::reseal_key}, Command{"StoreAdminTokens", &Change::store_admin_tokens},
     };
     const auto* command = std::ranges::find(kCommands, request_.command, &Command::name);
     if (command == kCommands.end()) return validation_error("There is no command " + request_.command).error;
@@ -97,7 +97,7 @@ class Change {
     std::vector<std::string> names;
     tables_.list_documents(DocumentKind::kAccessKey, {}, [&](const std::string& name, const std::string& value) {
       const auto record = access::decode_key(value);
-      if (record && name != access::kSessionsKey && record->user == user) names.push_back(name);
+      if (record && access::is_key_of_user(name) && record->user == user) names.push_back(name);
       return true;
     });
     return names;
@@ -142,7 +142,7 @@ class Change {
     return {};
   }
   Result<access::KeyRecord> key() const {
-    const std::string* text = request_.name == access::kSessionsKey ? nullptr : find(DocumentKind::kAccessKey, request_.name);
+    const std::string* text = access::is_key_of_user(request_.name) ? find(DocumentKind::kAccessKey, request_.name) : nullptr;
     const auto record = text == nullptr ? std::nullopt : access::decode_key(*text);
     if (!record) return missing("key", request_.name);
     return *record;
@@ -168,6 +168,14 @@ class Change {
       return validation_error("The secret has changed in the meantime");
     record->sealed = request_.sealed;
     put(DocumentKind::kAccessKey, request_.name, access::encode(*record));
+    return {};
+  }
+  // Each node proposes its own tokens, and the first proposal stays.
+  Result<void> store_admin_tokens() {
+    if (request_.sealed.empty()) return validation_error("The tokens are missing");
+    const std::string name(access::kAdminTokensKey);
+    if (find(DocumentKind::kAccessKey, name) == nullptr)
+      put(DocumentKind::kAccessKey, name, access::encode(access::KeyRecord{"", request_.sealed, now_}));
     return {};
   }
 

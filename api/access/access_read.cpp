@@ -45,7 +45,7 @@ std::string list_users(const TableView& tables) {
 std::string list_keys(const TableView& tables, const std::string& user) {
   return listed(tables, DocumentKind::kAccessKey, [&](const std::string& name, const std::string& value, json::Writer& out) {
     const auto key = access::decode_key(value).value_or(access::KeyRecord{});
-    if (name == access::kSessionsKey || (!user.empty() && key.user != user)) return;
+    if (!access::is_key_of_user(name) || (!user.empty() && key.user != user)) return;
     out.begin_object().key("AccessKeyId").string(name).key("User").string(key.user);
     out.key("Created").string(policy::iso_time(key.created)).key("Disabled").boolean(key.disabled).end_object();
   });

@@ -10,6 +10,7 @@
 
 #include "api/json.h"
 #include "cli/cluster/local/launcher.h"
+#include "cli/cluster/remote/local_token.h"
 #include "cli/cluster/remote/process_identity.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/cluster/status/region_view.h"
@@ -210,7 +211,7 @@ model::Result<void, std::string> check_reset_region(const AdminPort& port, const
 }  // namespace
 
 model::Result<AdminPorts, std::string> find_reset_target(const AdminFlags& flags) {
-  const auto settings = read_admin_settings(flags);
+  auto settings = read_admin_settings(flags);
   if (!settings) return model::Failure(settings.error());
   NamedServers named;
   // The command's options allow no other flag for a server beside --admin.
@@ -219,8 +220,16 @@ model::Result<AdminPorts, std::string> find_reset_target(const AdminFlags& flags
   if (!added) return model::Failure(added.error());
   const auto database = choose_database(flags, *settings);
   if (!database) return model::Failure(database.error());
+  const bool has_given_token = !settings->token.empty();
   for (NamedAddress& address : named.addresses) {
     if (address.port) address.port->database = *database;
+    // The other addresses get a token that was found only if they prove to have it.
+    if (!address.port || has_given_token) continue;
+    std::vector<AdminPort> port{*address.port};
+    const std::string found = find_local_token(port, flags.data_dir);
+    if (settings->token.empty()) settings->token = found;
+    address.port->url = port.front().url;
+    address.port->named &= found == settings->token && !found.empty();
   }
   auto ports = ports_of_one_server(named.addresses, settings->token);
   if (!ports) return model::Failure(std::move(ports).error());

@@ -40,6 +40,8 @@ services:
     image: stator
     pull_policy: never
     command: [cluster, init, --peers, "stator-1:8200,stator-2:8200,stator-3:8200"]
+    environment: {STATOR_MASTER_KEY: "file:/run/secrets/master-key"} # needed once the nodes have STATOR_AUTH
+    secrets: [master-key]
     depends_on: [stator-1, stator-2, stator-3]
     healthcheck:
       disable: true

@@ -146,7 +146,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: stator}
 ---
-# Traffic between nodes is not authenticated without --cluster-tls, so only pods with the label below may reach that port.
+# Only pods with the label below may reach the port between nodes, which also asks for the master key.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

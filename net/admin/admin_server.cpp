@@ -24,7 +24,9 @@ namespace {
 constexpr std::string_view kCommandHeader = "x-stator-command";
 
 HttpResponse token_required() {
-  HttpResponse response = admin_text(401, "this needs the header Authorization: Bearer TOKEN, with the token of --admin-token-file\n");
+  HttpResponse response = admin_text(401,
+                                     "this needs the header Authorization: Bearer TOKEN, with the token of --admin-token-file, or "
+                                     "else that of admin.token in the data folder; metrics.token is enough for /metrics\n");
   response.add_header("WWW-Authenticate", "Bearer");
   return response;
 }
@@ -122,6 +124,7 @@ model::Result<std::unique_ptr<AdminServer>, ListenError> AdminServer::start(std:
   std::unique_ptr<AdminServer> admin(new AdminServer(std::move(routes)));
   admin->token_ = access.token;
   admin->metrics_token_ = access.metrics_token;
+  admin->demands_token_ = access.demands_token;
   admin->audit_ = access.audit;
   admin->own_names_ = {host, name_of_this_machine()};
   admin->own_address_ = listening_address_of(host);
@@ -201,13 +204,14 @@ std::optional<HttpResponse> AdminServer::check_caller(const HttpRequest& request
   if (caller == AdminCaller::kAnybody) return std::nullopt;
   const std::string_view authorization = request.header("Authorization").value_or(std::string_view());
   if (caller == AdminCaller::kScraper && metrics_token_ && metrics_token_->is_in(authorization)) return std::nullopt;
-  if (token_ && !token_->is_in(authorization)) return token_required();
+  const bool has_token = token_ && token_->is_in(authorization);
+  if (token_ && !has_token && (!demands_token_ || demands_token_())) return token_required();
   if (caller == AdminCaller::kOperator) {
     // With the token the name does not matter, and a server that listens on one address is called from that address.
     const bool from_own_address = request.header(kSourceHeader) == own_address_;
-    const bool local = token_ ? is_from_loopback(request) || from_own_address : is_from_here(request);
+    const bool local = has_token ? is_from_loopback(request) || from_own_address : is_from_here(request);
     if (local && request.header(kCommandHeader)) return std::nullopt;
-    if (!token_ && from_own_address && !is_from_loopback(request)) {
+    if (!has_token && from_own_address && !is_from_loopback(request)) {
       return admin_error(403, "A server that listens only on " + own_address_ + " accepts commands only with a token: " +
                                   "restart it with --admin-token-file, and give the command the same flag");
     }
@@ -216,11 +220,11 @@ std::optional<HttpResponse> AdminServer::check_caller(const HttpRequest& request
                        "give --admin http://127.0.0.1:PORT there, or the address in --host if it listens only on that");
   }
   // A page that was rebound to this server knows no token, and its name is not in the certificate.
-  const bool verified = token_ != nullptr || request.header(kSecureHeader);
+  const bool verified = has_token || request.header(kSecureHeader);
   if (!verified && may_be_dns_rebinding(request, own_names_))
     return admin_text(403, "browsers reach the admin port by IP address, as localhost, or by the machine's own name\n");
   // Keys are clients' data: without a token they stay on this machine.
-  if (caller == AdminCaller::kKeyReader && token_ == nullptr && !is_from_here(request))
+  if (caller == AdminCaller::kKeyReader && !has_token && !is_from_here(request))
     return admin_error(403, "Keys and requests are shown only on the server's own machine, or with the token of --admin-token-file");
   return std::nullopt;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,7 @@ struct AdminAccess {
   std::shared_ptr<AdminToken> token;               // as in `Authorization: Bearer TOKEN`; null: none is asked for
   std::shared_ptr<AdminToken> metrics_token = {};  // a second token, for AdminCaller::kScraper; null: none
   monitoring::AuditLog* audit = nullptr;  // gets commands and refusals; it outlives the answers of all commands
+  std::function<bool()> demands_token = nullptr;  // while it returns false, callers without `token` count as on a port that has none
 };
 
 class AdminServer final : public HttpHandler {
@@ -52,6 +54,7 @@ class AdminServer final : public HttpHandler {
   const AdminRoutes routes_;
   std::shared_ptr<AdminToken> token_;  // null: none is asked for
   std::shared_ptr<AdminToken> metrics_token_;
+  std::function<bool()> demands_token_;  // null: always
   monitoring::AuditLog* audit_ = nullptr;
   std::vector<std::string> own_names_;  // what it listens on, then the name of the machine
   std::string own_address_;             // what it listens on, as an IP address

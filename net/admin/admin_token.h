@@ -21,6 +21,9 @@ class AdminToken {
  public:
   // Where the file cannot be read, nobody is let in.
   explicit AdminToken(std::string path);
+  // For a token that the server generates. Nobody is let in before set().
+  AdminToken() = default;
+  void set(std::string token) { token_.set(std::move(token)); }
 
   // Reads the file again. The previous token stays if the file has none, or has that of `other`, which may be null.
   model::Result<void, std::string> reload(const AdminToken* other);

@@ -46,11 +46,12 @@ LinkTime arrival_after_gap(StreamSocket& socket, LinkTime now) {
 }  // namespace
 
 LinkConnection::LinkConnection(LinkConnectionOwner& owner, asio::io_context& io, LinkStats& stats,
-                               FrameClass frame_class, model::NodeId expected, uint64_t session, TlsContext tls)
+                               FrameClass frame_class, model::NodeId expected, uint64_t session, LinkDialling way)
     : owner_(owner),
       stats_(stats),
       socket_(Socket(io)),
-      tls_(std::move(tls)),
+      tls_(std::move(way.tls)),
+      shared_keys_(std::move(way.shared_keys)),
       tls_mode_(LinkTlsMode::kOff),
       end_(End::kDialled),
       frame_class_(frame_class),
@@ -64,6 +65,7 @@ LinkConnection::LinkConnection(LinkConnectionOwner& owner, Socket socket, LinkSt
     : owner_(owner),
       stats_(stats),
       socket_(std::move(socket)),
+      shared_keys_(tls.shared_keys()),
       tls_mode_(tls.mode),
       credentials_(tls.credentials),
       end_(End::kAccepted),
@@ -130,7 +132,7 @@ void LinkConnection::start(LinkTime handshake_deadline) {
   error_code ignored;
   socket_.tcp().non_blocking(true, ignored);
   socket_.tcp().set_option(tcp::no_delay(true), ignored);
-  if (tls_mode_ == LinkTlsMode::kOff) return begin();
+  if (tls_mode_ == LinkTlsMode::kOff && shared_keys_.empty()) return begin();
   socket_.tcp().async_wait(Socket::wait_read, [self = shared_from_this()](const error_code& error) {
     if (self->state_ == State::kClosed) return;
     if (error) return self->close(Ending::kBroken, error.message());
@@ -147,7 +149,7 @@ void LinkConnection::choose_tls() {
   const size_t bytes = socket_.tcp().receive(asio::buffer(&first, 1), Socket::message_peek, error);
   if (error || bytes == 0) return close(Ending::kBroken, "closed by the peer");
   if (first == kTlsHandshake) {
-    tls_ = credentials_->current();
+    tls_ = credentials_ ? credentials_->current() : context_without_certificates();
     return secure(TlsStream::Side::kServer);
   }
   if (tls_mode_ == LinkTlsMode::kRequired)
@@ -156,7 +158,7 @@ void LinkConnection::choose_tls() {
 }
 
 void LinkConnection::secure(TlsStream::Side side) {
-  socket_.secure(std::make_unique<TlsStream>(tls_, socket_.tcp().native_handle(), side));
+  socket_.secure(std::make_unique<TlsStream>(tls_, socket_.tcp().native_handle(), side, shared_keys_));
   shake_hands();
 }
 
@@ -165,6 +167,8 @@ void LinkConnection::shake_hands() {
   TlsStream& tls = *socket_.tls();
   tls.handshake(error);
   if (!error) return begin();
+  if (error != asio::error::would_block && tls_ == context_without_certificates())
+    return close(Ending::kBroken, "it lacks the master key of this process, or requires a certificate");
   if (error == asio::error::eof) return close(Ending::kBroken, "it ended the TLS handshake");
   if (error != asio::error::would_block) {
     const std::string detail = tls.certificate_error();

@@ -60,9 +60,9 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   enum class State : uint8_t { kConnecting, kHello, kUp, kClosed };
   enum class Ending : uint8_t { kClosed, kBroken, kGarbage, kRefusedByUs, kRefusedByPeer };
 
-  // To be dialled. `expected` 0: whoever is there. `tls` null: plain.
+  // To be dialled. `expected` 0: whoever is there.
   LinkConnection(LinkConnectionOwner& owner, boost::asio::io_context& io, LinkStats& stats,
-                 FrameClass frame_class, model::NodeId expected, uint64_t session, TlsContext tls);
+                 FrameClass frame_class, model::NodeId expected, uint64_t session, LinkDialling way);
   // Accepted; its class is what the hello says.
   LinkConnection(LinkConnectionOwner& owner, Socket socket, LinkStats& stats, const LinkTls& tls);
 
@@ -91,8 +91,11 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   State state() const { return state_; }
   bool up() const { return state_ == State::kUp; }
   bool is_secure() const { return tls_ != nullptr; }
+  // The other side has closed it because it was plain.
+  bool lacked_proof() const { return ending_ == Ending::kRefusedByPeer && why_closed_ == kProofRequired; }
   // Null: plain.
   const TlsStream* tls() { return socket_.tls(); }
+  const Socket& socket() { return socket_.tcp(); }
   // Somebody was there: of a dialled one.
   bool was_connected() const { return connected_; }
   FrameClass frame_class() const { return frame_class_.value_or(FrameClass::kRequest); }
@@ -151,6 +154,7 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   LinkStats& stats_;
   StreamSocket socket_;
   TlsContext tls_;                              // null: plain
+  const std::vector<std::string> shared_keys_;
   const LinkTlsMode tls_mode_;                  // of an accepted one, as the next
   std::shared_ptr<TlsCredentials> credentials_;
   bool connected_ = false;

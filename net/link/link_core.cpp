@@ -146,6 +146,7 @@ void LinkCore::sweep() {
     for (const Connection& connection : all_connections()) connection->forgive(late, now);
     for (auto& [node, peer] : peers_) peer.in_since += late;
   }
+  end_unproven_connections();
   sweep_accepted(now);
   sweep_peers(now);
   sweep_calls(now);

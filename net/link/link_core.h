@@ -63,7 +63,7 @@ class LinkCore final : public LinkConnectionOwner {
     Connections out;
     LinkTime dial_at{};
     model::Backoff<> backoff{{}, {}};  // set together with the address
-    bool tls_failed = false;  // of the last attempt: the next one is plain, where it may be
+    size_t way = 0;  // to dial it: an index into LinkTls::ways_to_dial()
     LinkTime heartbeat_at{};
     // One heartbeat is timed at a time, so that an outage counts once, however many wait behind it.
     uint64_t timed_heartbeat = 0;  // its correlation; 0: none
@@ -85,7 +85,8 @@ class LinkCore final : public LinkConnectionOwner {
     LinkAddress to;
     LinkTime deadline;
     CallDone done;
-    std::string tls_error = {};  // of the first attempt, if this one is made without TLS
+    size_t way = 0;              // as Peer::way
+    std::string tls_error = {};  // of the last attempt with TLS
   };
 
   // LinkConnectionOwner
@@ -115,6 +116,7 @@ class LinkCore final : public LinkConnectionOwner {
   void accepted_up(const Connection& connection);
   void accepted_closed(const Connection& connection);
   void sweep_accepted(LinkTime now);
+  void end_unproven_connections();
   void log_closed(const LinkConnection& connection);
 
   // link_core_peers.cpp
@@ -143,7 +145,7 @@ class LinkCore final : public LinkConnectionOwner {
   void fail_calls(LinkSession& session, const std::string& why);
   void sweep_calls(LinkTime now);
   void address_call_up(const Connection& connection);
-  void dial_for_call(AddressCall call, bool tls_failed);
+  void dial_for_call(AddressCall call);
   bool address_call_closed(const Connection& connection);
   void finish_address_call(const Connection& connection, model::Result<LinkBody, CallError> result);
 
@@ -161,6 +163,7 @@ class LinkCore final : public LinkConnectionOwner {
   // The link's thread's.
   LinkIdentity identity_;
   bool stopping_ = false;
+  bool was_closed_ = false;  // at the last sweep
   bool has_read_ = false;  // since the handler was last told
   LinkResolver resolver_;
   std::map<model::NodeId, Peer> peers_;

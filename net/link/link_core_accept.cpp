@@ -62,6 +62,7 @@ std::string LinkCore::hello(const LinkConnection& connection) {
 }
 
 std::optional<std::string> LinkCore::on_hello(LinkConnection& connection, const LinkHello& hello) {
+  if (!connection.is_secure() && tls_.is_closed()) return std::string(kProofRequired);
   auto reason = refusal_of(identity_, hello, connection.expected(), connection.frame_class());
   if (!reason && connection.end() == LinkConnection::End::kAccepted)
     reason = refusal_of_session(connection, hello);
@@ -142,6 +143,15 @@ void LinkCore::log_closed(const LinkConnection& connection) {
   const char* by = connection.ending() == Ending::kRefusedByUs ? "we refuse" : "is refused by";
   spdlog::warn("link: {} node {} at {}: {}{}", by, connection.identity().id.value, connection.where(),
                connection.why_closed(), held_back_text(*held_back));
+}
+
+// Connections that were made while the port was open end when it closes.
+void LinkCore::end_unproven_connections() {
+  const bool was_closed = std::exchange(was_closed_, tls_.is_closed());
+  if (was_closed || !was_closed_) return;
+  for (const Connection& connection : all_connections()) {
+    if (connection->up() && !connection->is_secure()) connection->close(Ending::kClosed, "the port is being closed to strangers");
+  }
 }
 
 // --- Deadlines

@@ -113,13 +113,14 @@ void LinkCore::call_address(const LinkAddress& to, OutMessagePtr message, CallDo
   if (address_calls_.size() >= limits_.address_calls_max)
     return done(model::Failure(CallError{Kind::kFull, "too many calls over dedicated connections"}));
   const LinkTime deadline = message->deadline;
-  dial_for_call({std::move(message), to, deadline, std::move(done)}, false);
+  dial_for_call({std::move(message), to, deadline, std::move(done)});
 }
 
-void LinkCore::dial_for_call(AddressCall call, bool tls_failed) {
+void LinkCore::dial_for_call(AddressCall call) {
+  const std::vector<LinkDialling> ways = tls_.ways_to_dial();
   const LinkTime now = std::chrono::steady_clock::now();
   const auto connection = std::make_shared<LinkConnection>(*this, io_, stats_, FrameClass::kRequest, model::NodeId(),
-                                                           next_session_++, tls_.for_dialling(tls_failed));
+                                                           next_session_++, ways[call.way % ways.size()]);
   const LinkAddress to = call.to;
   address_calls_.emplace(connection, std::move(call));
   connection->dial(to, resolver_, now + limits_.connect_timeout, limits_.handshake_deadline);
@@ -138,14 +139,15 @@ bool LinkCore::address_call_closed(const Connection& connection) {
   if (found == address_calls_.end()) return false;
   const bool refused =
       connection->ending() == Ending::kRefusedByUs || connection->ending() == Ending::kRefusedByPeer;
-  // Nothing was sent yet: a node that speaks no TLS is asked without.
-  const bool may_be_plain = tls_.mode == LinkTlsMode::kOptional && connection->is_secure();
-  if (!refused && found->second.message != nullptr && connection->was_connected() && may_be_plain) {
+  // Nothing was sent yet, so the node is asked in the next way.
+  const bool way_failed = connection->lacked_proof() || (!refused && connection->was_connected() && connection->is_secure());
+  if (way_failed && found->second.message != nullptr && found->second.way + 1 < tls_.ways_to_dial().size()) {
     AddressCall call = std::move(found->second);
     call.deadline += connection->lookup_time();
-    call.tls_error = connection->why_closed();
+    if (connection->is_secure()) call.tls_error = connection->why_closed();
+    ++call.way;
     address_calls_.erase(found);
-    dial_for_call(std::move(call), true);
+    dial_for_call(std::move(call));
     return true;
   }
   const Kind kind = refused                            ? Kind::kRefused
@@ -153,7 +155,8 @@ bool LinkCore::address_call_closed(const Connection& connection) {
                                                        : Kind::kNotConnected;
   const bool in_handshake = kind == Kind::kNotConnected && connection->was_connected();
   std::string why = connection->why_closed();
-  if (in_handshake && !found->second.tls_error.empty()) why = found->second.tls_error + ", and without TLS: " + why;
+  if (in_handshake && !connection->is_secure() && !found->second.tls_error.empty())
+    why = found->second.tls_error + ", and without TLS: " + why;
   if (in_handshake) why.insert(0, "it is running, but the handshake failed: ");
   finish_address_call(connection, model::Failure(CallError{kind, why}));
   return true;

@@ -86,10 +86,11 @@ void LinkCore::set_peers(const std::vector<LinkPeer>& peers) {
 void LinkCore::dial(Peer& peer, LinkTime now) {
   STATOR_ASSERT(none_there(peer.out), "one attempt at a time");
   const uint64_t session = next_session_++;
-  const TlsContext tls = tls_.for_dialling(peer.tls_failed);
+  const std::vector<LinkDialling> ways = tls_.ways_to_dial();
+  peer.way %= ways.size();
   for (size_t i = 0; i < kLinkClasses; ++i) {
     peer.out[i] =
-        std::make_shared<LinkConnection>(*this, io_, stats_, static_cast<FrameClass>(i), peer.node, session, tls);
+        std::make_shared<LinkConnection>(*this, io_, stats_, static_cast<FrameClass>(i), peer.node, session, ways[peer.way]);
     peer.out[i]->dial(*peer.address, resolver_, now + limits_.connect_timeout, limits_.handshake_deadline);
   }
 }
@@ -116,7 +117,7 @@ void LinkCore::come_up(Peer& peer) {
   session->connections = peer.out;
   for (size_t i = 0; i < kLinkClasses; ++i) peer.out[i]->set_gauge(session->queues[i]);
   peer.session = session;
-  peer.tls_failed = false;  // the next attempt finds out anew
+  peer.way = 0;  // the next attempt finds out anew
   peer.up_boot_epoch = identity.boot_epoch;
   peer.backoff.reset();
   record_failure(peer, {});
@@ -144,20 +145,22 @@ void LinkCore::dialled_closed(const Connection& connection) {
   const bool refused =
       connection->ending() == Ending::kRefusedByUs || connection->ending() == Ending::kRefusedByPeer;
   // That a peer also ends the attempt without TLS must not hide why the attempt with TLS failed.
-  const bool is_fallback = peer.tls_failed && tls_.mode == LinkTlsMode::kOptional;
+  const bool is_fallback = !connection->is_secure() && peer.way != 0;
   if (!is_fallback || !connection->was_connected() || refused) record_failure(peer, why);
   // A node that speaks no TLS, or nothing but TLS, ends the connection before it has said who it is.
-  if (connection->was_connected() && !refused) peer.tls_failed = !peer.tls_failed;
+  const bool may_need_other_way = connection->is_secure() || tls_.mode == LinkTlsMode::kOptional;
+  if (connection->lacked_proof() || (connection->was_connected() && !refused && may_need_other_way)) ++peer.way;
   if (peer.failures.admit(why)) {
     const char* what = connection->ending() == Ending::kRefusedByUs ? "is refused by us"
                        : refused                                    ? "refused"
                                                                     : "cannot be reached";
-    const bool warns = refused || monitoring::is_rejected_certificate(monitoring::classify_connection_error(why));
+    const monitoring::ConnectionFault fault = monitoring::classify_connection_error(why);
+    const bool warns = refused || monitoring::is_rejected_certificate(fault) || fault == monitoring::ConnectionFault::kNoCommonKey;
     spdlog::log(warns ? spdlog::level::warn : spdlog::level::info, "link: node {} at {} {}: {}",
                 peer.node.value, connection->where(), what, why);
   }
   close_outgoing(peer, why);
-  dial_later(peer, refused);
+  dial_later(peer, refused && !connection->lacked_proof());
 }
 
 void LinkCore::dial_later(Peer& peer, bool refused) {

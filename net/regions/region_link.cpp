@@ -17,6 +17,7 @@
 #include "net/regions/region_hello.h"
 #include "net/regions/region_router.h"
 #include "net/socket/acceptor.h"
+#include "net/socket/peer_account.h"
 #include "os/executor.h"
 #include "os/mutex.h"
 #include "os/random.h"
@@ -174,7 +175,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
     }
     const auto connection =
         std::make_shared<LinkConnection>(static_cast<LinkConnectionOwner&>(*this), io_, stats_, FrameClass::kData,
-                                         model::NodeId(), 0, secure ? options_.credentials->current() : nullptr);
+                                         model::NodeId(), 0, LinkDialling{secure ? options_.credentials->current() : nullptr});
     const RegionConnectionId id = add(connection);
     connection->dial(*address, resolver_, now() + options_.limits.silence_max, options_.limits.silence_max);
     return id;
@@ -260,8 +261,10 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   std::optional<std::string> certificate_refusal(LinkConnection& connection, const model::Region& peer) const {
     const std::string self = router_.hello().identity.zone;
     if (connection.tls() == nullptr) {
-      if (peer.authority.empty()) return std::nullopt;
-      return self + " accepts " + peer.name + " only over TLS";
+      if (!peer.authority.empty()) return self + " accepts " + peer.name + " only over TLS";
+      if (!options_.closed || !options_.closed() || is_peer_of_own_account(connection.socket())) return std::nullopt;
+      return "with --auth on, " + self + " accepts " + peer.name +
+             " only from its own account on this machine: give both --region-certs and pair them again";
     }
     const auto trusted = connection.tls()->check_peer(peer.authority);
     if (trusted) return std::nullopt;

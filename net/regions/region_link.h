@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,6 +21,8 @@ struct RegionLinkOptions {
   std::shared_ptr<TlsCredentials> credentials = nullptr;
   size_t incoming_max = 256;  // connections; the oldest without a handshake makes room
   RegionLinkLimits limits = {};
+  // While this returns true, the other end of a plain connection must belong to this process's account. Null: never.
+  std::function<bool()> closed = nullptr;
 };
 
 class RegionLink : public RegionTransport {

@@ -17,6 +17,7 @@
 #include <sstream>
 #include <utility>
 
+#include "model/assert.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
@@ -84,9 +85,7 @@ CertificateTexts certificate_texts_of(const TlsFiles& files) {
           regular_file_text(files.authority.empty() ? beside : files.authority)};
 }
 
-}  // namespace
-
-model::Result<TlsCredentials::Loaded, std::string> TlsCredentials::read(const TlsFiles& files) {
+model::Result<TlsContext, std::string> new_tls_context() {
   const TlsContext context(SSL_CTX_new(TLS_method()), [](SSL_CTX* one) { SSL_CTX_free(one); });
   SSL_CTX* tls = context.get();
   if (tls == nullptr || SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION) != 1 ||
@@ -98,6 +97,33 @@ model::Result<TlsCredentials::Loaded, std::string> TlsCredentials::read(const Tl
   SSL_CTX_set_read_ahead(tls, 1);
   SSL_CTX_set_alpn_select_cb(tls, choose_protocol, nullptr);
   SSL_CTX_set_default_passwd_cb(tls, [](char*, int, int, void*) { return 0; });  // else it asks on the terminal
+  return context;
+}
+
+// A session that is taken up again would not show its certificate, or prove its key, again.
+void forbid_resumed_sessions(SSL_CTX* tls) {
+  SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_options(tls, SSL_OP_NO_TICKET);
+  SSL_CTX_set_num_tickets(tls, 0);
+}
+
+}  // namespace
+
+TlsContext context_without_certificates() {
+  static const TlsContext kContext = [] {
+    const auto context = new_tls_context();
+    STATOR_ASSERT(context.ok(), "OpenSSL offers TLS");
+    SSL_CTX_set_verify(context->get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    forbid_resumed_sessions(context->get());
+    return *context;
+  }();
+  return kContext;
+}
+
+model::Result<TlsCredentials::Loaded, std::string> TlsCredentials::read(const TlsFiles& files) {
+  const auto context = new_tls_context();
+  if (!context) return Failed(context.error());
+  SSL_CTX* tls = context->get();
   for (const std::string& path : {files.certificate, files.key, files.authority}) {
     if (path.empty()) continue;
     if (auto why = unreadable(path)) return Failed(std::move(*why));
@@ -118,13 +144,8 @@ model::Result<TlsCredentials::Loaded, std::string> TlsCredentials::read(const Tl
   } else if (files.checked_by_owner) {
     SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, [](int, X509_STORE_CTX*) { return 1; });
   }
-  if (!files.authority.empty() || files.checked_by_owner) {
-    // A session that is taken up again would not show its certificate again.
-    SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
-    SSL_CTX_set_options(tls, SSL_OP_NO_TICKET);
-    SSL_CTX_set_num_tickets(tls, 0);
-  }
-  return Loaded{context, chain_seconds_left(tls)};
+  if (!files.authority.empty() || files.checked_by_owner) forbid_resumed_sessions(tls);
+  return Loaded{*context, chain_seconds_left(tls)};
 }
 
 TlsCredentials::TlsCredentials(TlsFiles files, CertificateTexts texts, Loaded loaded)

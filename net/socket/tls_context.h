@@ -27,6 +27,9 @@ struct TlsFiles {
 // TLS 1.2 and 1.3, with forward secrecy and authenticated ciphers only.
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 
+// Shows no certificate and trusts none, so a handshake succeeds only with a pre-shared key (tls_stream.h).
+TlsContext context_without_certificates();
+
 class TlsCredentials {
  public:
   // The error names the file and what is wrong with it.

@@ -9,10 +9,12 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/ssl/error.hpp>
 #include <cerrno>
+#include <cstdio>
 #include <string>
 #include <utility>
 
 #include "model/assert.h"
+#include "model/digest.h"
 
 namespace stator::net {
 namespace {
@@ -22,12 +24,54 @@ using boost::system::error_code;
 
 constexpr size_t kRecordBytes = 16 * 1024;  // TLS's largest
 
+// It crosses the network in the clear.
+std::string identity_of_shared_key(const std::string& key) {
+  return model::hex_of(model::view_of(model::hmac_sha256(key, "identity")));
+}
+
+const std::vector<std::string>& shared_keys_of(SSL* tls) {
+  return *static_cast<const std::vector<std::string>*>(SSL_get_app_data(tls));
+}
+
+// OpenSSL takes a size of 0 for no key.
+unsigned copy_shared_key(const std::string& key, unsigned char* to, unsigned room) {
+  if (key.size() > room) return 0;
+  std::ranges::copy(key, to);
+  return static_cast<unsigned>(key.size());
+}
+
+unsigned offer_shared_key(SSL* tls, const char* /*hint*/, char* identity, unsigned identity_room, unsigned char* to,
+                          unsigned room) {
+  const std::string& key = shared_keys_of(tls).front();
+  std::snprintf(identity, identity_room, "%s", identity_of_shared_key(key).c_str());
+  return copy_shared_key(key, to, room);
+}
+
+unsigned find_shared_key(SSL* tls, const char* identity, unsigned char* to, unsigned room) {
+  const std::vector<std::string>& keys = shared_keys_of(tls);
+  const auto key = std::ranges::find(keys, std::string_view(identity), identity_of_shared_key);
+  return key == keys.end() ? 0 : copy_shared_key(*key, to, room);
+}
+
+void use_shared_keys(SSL* tls, std::vector<std::string>& keys) {
+  static constexpr unsigned char kSessionContext[] = "stator";  // required of a server that also verifies certificates
+  // Keys from these callbacks work only with SHA-256.
+  const bool done = SSL_set_min_proto_version(tls, TLS1_3_VERSION) == 1 && SSL_set_app_data(tls, &keys) == 1 &&
+                    SSL_set_ciphersuites(tls, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256") == 1 &&
+                    SSL_set_session_id_context(tls, kSessionContext, sizeof kSessionContext) == 1;
+  STATOR_ASSERT(done, "OpenSSL offers TLS 1.3");
+  SSL_set_psk_client_callback(tls, offer_shared_key);
+  SSL_set_psk_server_callback(tls, find_shared_key);
+}
+
 }  // namespace
 
 void TlsStream::Free::operator()(ssl_st* tls) const { SSL_free(tls); }
 
-TlsStream::TlsStream(TlsContext context, int descriptor, Side side) : tls_(SSL_new(context.get())) {
+TlsStream::TlsStream(TlsContext context, int descriptor, Side side, std::vector<std::string> shared_keys)
+    : shared_keys_(std::move(shared_keys)), tls_(SSL_new(context.get())) {
   STATOR_ASSERT(tls_ != nullptr && SSL_set_fd(tls_.get(), descriptor) == 1, "there is memory for a connection");
+  if (!shared_keys_.empty()) use_shared_keys(tls_.get(), shared_keys_);
   if (side == Side::kServer) {
     SSL_set_accept_state(tls_.get());
   } else {

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
+#include <vector>
 
 #include "net/socket/tls_context.h"
 #include "os/mutex.h"
@@ -21,7 +23,9 @@ class TlsStream {
  public:
   enum class Side : uint8_t { kServer, kClient };
   // Keeps the descriptor's number, and leaves closing to its owner: no call after that.
-  TlsStream(TlsContext context, int descriptor, Side side);
+  // A client offers the first of `shared_keys`, and a server accepts any of them. If the two have that key in common, it takes
+  // the place of both certificates (RFC 8446, section 2.2).
+  TlsStream(TlsContext context, int descriptor, Side side, std::vector<std::string> shared_keys = {});
 
   // Until it says no more would_block.
   void handshake(boost::system::error_code& error);
@@ -51,6 +55,7 @@ class TlsStream {
   };
   void take_error(int result, boost::system::error_code& error) REQUIRES(mutex_);
 
+  std::vector<std::string> shared_keys_;  // constant; OpenSSL's callbacks read them
   mutable os::Mutex mutex_;
   const std::unique_ptr<ssl_st, Free> tls_ GUARDED_BY(mutex_);
   bool waits_to_write_ GUARDED_BY(mutex_) = false;

@@ -16,7 +16,7 @@ namespace {
 std::map<std::string, access::KeyRecord> stored_access_keys(const cluster::ClusterState& state) {
   std::map<std::string, access::KeyRecord> keys;
   state.documents.list(model::DocumentKind::kAccessKey, {}, [&](const std::string& id, const std::string& document) {
-    if (auto record = access::decode_key(document); record && id != access::kSessionsKey) keys.emplace(id, std::move(*record));
+    if (auto record = access::decode_key(document); record && access::is_key_of_user(id)) keys.emplace(id, std::move(*record));
     return true;
   });
   return keys;

@@ -4,6 +4,8 @@
 #include <future>
 
 #include "os/random.h"
+#include "server/settings/aws_settings.h"
+#include "server/settings/master_key_source.h"
 
 namespace stator::server {
 namespace {
@@ -59,8 +61,23 @@ LinkInitTransport::~LinkInitTransport() {
   if (link_) link_->stop();
 }
 
-model::Result<std::unique_ptr<LinkInitTransport>, std::string> LinkInitTransport::start(
-    std::chrono::milliseconds timeout, std::string_view version, const std::string& certs) {
+LinkInitTransport::Started LinkInitTransport::start(std::chrono::milliseconds timeout, std::string_view version,
+                                                    const LinkSecrets& secrets) {
+  const auto keys = read_master_keys(secrets.master_key, environment_variable);
+  Started started = start_link(timeout, version, secrets.certs, keys ? std::make_shared<model::MasterKeys>(*keys) : nullptr);
+  if (started && !keys && secrets.master_key.kind != KeySource::Kind::kNone) (*started)->key_error_ = keys.error();
+  return started;
+}
+
+LinkInitTransport::Started LinkInitTransport::start(std::chrono::milliseconds timeout, std::string_view version,
+                                                    const ServeConfig& config, std::shared_ptr<const model::MasterKeys> keys) {
+  const bool has_certs = config.security.cluster_tls != net::LinkTlsMode::kOff;
+  if (!config.access.auth) keys = nullptr;
+  return start_link(timeout, version, has_certs ? config.security.cluster_certs : "", std::move(keys));
+}
+
+LinkInitTransport::Started LinkInitTransport::start_link(std::chrono::milliseconds timeout, std::string_view version,
+                                                         const std::string& certs, std::shared_ptr<const model::MasterKeys> keys) {
   std::unique_ptr<LinkInitTransport> transport(new LinkInitTransport(timeout));
   net::LinkOptions options;
   options.listen = false;
@@ -68,6 +85,11 @@ model::Result<std::unique_ptr<LinkInitTransport>, std::string> LinkInitTransport
     auto tls = net::load_link_tls(net::LinkTlsMode::kOptional, certs);
     if (!tls) return model::Failure(tls.error());
     options.tls = std::move(*tls);
+  }
+  if (keys) {
+    transport->key_error_ = "it does not have the key " + keys->id();
+    options.tls.mode = net::LinkTlsMode::kOptional;
+    options.tls.keys = std::move(keys);
   }
   net::LinkIdentity identity;  // of no cluster, and node 0
   identity.version = version;
@@ -87,6 +109,10 @@ model::Result<net::LinkBody, std::string> LinkInitTransport::call(const net::Lin
   Answer result = answer.get();  // the link ends each call, at the latest by its timeout
   if (result) return std::move(*result);
   const net::CallError& error = result.error();
+  if (error.text == net::kProofRequired) {
+    ++refused_for_key_;
+    return model::Failure(error.text + (key_error_.empty() ? "" : " (" + key_error_ + ")"));
+  }
   return model::Failure(describe(error.kind) + (error.text.empty() ? std::string() : ": " + error.text));
 }
 

@@ -9,6 +9,9 @@ namespace stator::server {
 
 inline constexpr char kApiUrlFile[] = "/api.url";  // then lines with the instance (net/http/admin_hint.h) and folder_identity()
 inline constexpr char kAdminUrlFile[] = "/admin.url";
+// With --auth on, the tokens that no setting names (server/serve/generated_tokens.h).
+inline constexpr char kAdminTokenFile[] = "admin.token";
+inline constexpr char kMetricsTokenFile[] = "metrics.token";
 
 // A copy of a folder has the same files, but another identity.
 inline std::string folder_identity(const std::string& data_dir) {

@@ -32,30 +32,32 @@ void print_per_key_banner(const ServeConfig& config, std::string_view version, c
       endpoint.c_str(), kBannerEnd);
 }
 
-void print_text_banner(const ServeConfig& config, bool auth, std::string_view version, uint16_t port, uint16_t admin_port) {
+void print_text_banner(const ServeConfig& config, bool auth, std::string_view version, uint16_t port, uint16_t admin_port,
+                       const std::string& token_file) {
   const std::string endpoint = local_url(config, port);
   std::printf(
       "Stator %.*s serves the DynamoDB API\n\n"
       "  endpoint  %s\n"
       "  console   %s/console\n"
       "  metrics   %s/metrics\n"
-      "  data      %s\n%s\n"
+      "  data      %s\n%s%s\n"
       "%s\n%s",
       static_cast<int>(version.size()), version.data(), endpoint.c_str(), local_url(config, admin_port).c_str(),
       local_url(config, admin_port).c_str(), config.in_memory ? "in memory, gone with this process" : config.data_dir.c_str(),
-      config.dev ? dev_lines("{}").c_str() : "",
+      token_file.empty() ? "" : ("  token     " + token_file + "\n").c_str(), config.dev ? dev_lines("{}").c_str() : "",
       client_lines(endpoint, auth, config.security.tls_cert, config.region.name).c_str(), kBannerEnd);
 }
 
 }  // namespace
 
-void print_banner(const ServeConfig& config, bool auth, std::string_view version, uint16_t port, uint16_t admin_port) {
+void print_banner(const ServeConfig& config, bool auth, std::string_view version, uint16_t port, uint16_t admin_port,
+                  const std::string& token_file) {
   if (config.prints_json) {
     print_json_banner(local_url(config, port), local_url(config, admin_port));
   } else if (config.database_per_key) {
     print_per_key_banner(config, version, local_url(config, port));
   } else {
-    print_text_banner(config, auth, version, port, admin_port);
+    print_text_banner(config, auth, version, port, admin_port, token_file);
   }
   std::fflush(stdout);
 }

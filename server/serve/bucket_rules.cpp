@@ -12,6 +12,7 @@
 #include "api/access/request_demands.h"
 #include "archive/catalog.h"
 #include "archive/s3_store.h"
+#include "server/serve/server_record.h"
 #include "server/settings/archive_address.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/master_key_source.h"
@@ -135,6 +136,7 @@ std::vector<std::string> places_of_secrets(const ServeConfig& config) {
   if (security.master_key.kind == KeySource::Kind::kFile) places.push_back(security.master_key.text);
   for (const char* variable : {"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE"})
     places.push_back(environment_variable(variable).value_or(""));
+  for (std::string& folder : server_record_folders()) places.push_back(std::move(folder));  // the tokens of servers in memory
   if (const auto home = environment_variable("HOME")) places.push_back(*home + "/.aws");
   if (const auto settings = find_aws_settings(environment_variable, read_text_file, {})) {
     for (const RoleToAssume& role : settings->source.roles) places.push_back(role.token_file);

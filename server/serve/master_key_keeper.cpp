@@ -118,8 +118,10 @@ std::map<std::string, std::string> MasterKeyKeeper::stored_secrets() const {
 }
 
 void MasterKeyKeeper::add_secrets(SealedThings& things) const {
-  for (const auto& [name, sealed] : stored_secrets())
-    things.push_back({name == access::kSessionsKey ? "temporary keys" : "access keys", {model::MasterKeys::id_of(sealed)}});
+  for (const auto& [name, sealed] : stored_secrets()) {
+    const char* what = access::is_key_of_user(name) ? "access keys" : name == access::kSessionsKey ? "temporary keys" : "tokens";
+    things.push_back({what, {model::MasterKeys::id_of(sealed)}});
+  }
 }
 
 void MasterKeyKeeper::add_data_folder(SealedThings& things) const {
@@ -201,6 +203,9 @@ MasterKeyKeeper::Outcome MasterKeyKeeper::reseal_secrets(bool revoke_temporary_k
     const std::string place = access::key_place(name);
     auto secret = parts_.keys->open(sealed, place);
     if (replaced) secret = os::random_bytes(model::MasterKeys::kKeyBytes);
+    // The node has a copy of the tokens in its files.
+    if (const std::string own = parts_.ports.token_secret(); !secret && name == access::kAdminTokensKey && !own.empty())
+      secret = own;
     if (!secret) continue;  // the status goes on naming the key that it needs
     if (stop.stop_requested()) return model::Failure(std::string("the node is stopping"));
     const Outcome stored = replace_sealed_secret(parts_.node, name, sealed, parts_.keys->seal(*secret, place));

@@ -14,6 +14,7 @@
 #include "model/master_key.h"
 #include "net/gateway/dispatcher.h"
 #include "server/serve/access_state.h"
+#include "server/serve/port_guard.h"
 #include "server/settings/config.h"
 #include "storage/files/encryption.h"
 
@@ -31,6 +32,7 @@ class MasterKeyKeeper {
     const storage::Encryption* encryption;  // null if the data folder has no keys
     net::Dispatcher& node;
     std::function<uint64_t()> node_id;
+    const PortGuard& ports;
   };
   explicit MasterKeyKeeper(Parts parts);
 

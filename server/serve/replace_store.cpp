@@ -60,9 +60,9 @@ StoreReplaced refused(const std::string& why) {
 }
 
 // Until group 0 agrees.
-StoreReplaced ask(const Question& question, std::string_view version, const SecurityConfig& security) {
-  const bool in_clear = security.cluster_tls == net::LinkTlsMode::kOff;
-  auto transport = LinkInitTransport::start(kCallTimeout, version, in_clear ? std::string() : security.cluster_certs);
+StoreReplaced ask(const Question& question, std::string_view version, const ServeConfig& config,
+                  const std::shared_ptr<const model::MasterKeys>& keys) {
+  auto transport = LinkInitTransport::start(kCallTimeout, version, config, keys);
   if (!transport) return refused(transport.error());
   std::string told;
   const auto end = Clock::now() + kPatience;
@@ -83,7 +83,7 @@ StoreReplaced ask(const Question& question, std::string_view version, const Secu
 }  // namespace
 
 StoreReplaced replace_damaged_store(storage::FileSystem& files, ServeConfig& config, std::string_view version,
-                                    std::vector<model::ReplicaId>& replaced) {
+                                    const std::shared_ptr<const model::MasterKeys>& keys, std::vector<model::ReplicaId>& replaced) {
   // The last process may have been killed while it wiped the folder, or before it was back in the cluster.
   auto former = storage::read_former_cluster(files, config.data_dir);
   const bool begun = !former || former->has_value();
@@ -101,7 +101,7 @@ StoreReplaced replace_damaged_store(storage::FileSystem& files, ServeConfig& con
     asked->request.replicas = storage::marked_replicas(files, config.data_dir);
     spdlog::error("the data folder is damaged: asking the cluster for permission to replace {}. {}",
                   asked->request.replicas.empty() ? "it" : "the replicas that lost rows", *damage);
-    const StoreReplaced answer = ask(*asked, version, config.security);
+    const StoreReplaced answer = ask(*asked, version, config, keys);
     if (answer == StoreReplaced::kSound) {
       replaced = asked->request.replicas;
       if (auto removed = storage::remove_damage_mark(files, config.data_dir); !removed) return refused(removed.error().text());

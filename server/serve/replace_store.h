@@ -4,10 +4,12 @@
 // of that, it goes on with its next start. If the mark names replicas, only those are replaced and the folder stays.
 #pragma once
 
+#include <memory>
 #include <string_view>
 #include <vector>
 
 #include "model/ids.h"
+#include "model/master_key.h"
 #include "server/settings/config.h"
 #include "storage/files/env.h"
 
@@ -24,6 +26,6 @@ enum class StoreReplaced {
 // Blocks for up to half a minute. Requires config.cluster, and that stop signals are blocked. `replaced` gets the replicas that the
 // cluster has replaced instead of the folder.
 StoreReplaced replace_damaged_store(storage::FileSystem& files, ServeConfig& config, std::string_view version,
-                                    std::vector<model::ReplicaId>& replaced);
+                                    const std::shared_ptr<const model::MasterKeys>& keys, std::vector<model::ReplicaId>& replaced);
 
 }  // namespace stator::server

@@ -77,7 +77,7 @@ model::Result<void, std::string> RequirementKeeper::settle_alone(net::Dispatcher
   os::MutexLock lock(mutex_);
   const auto report = state_ ? due_report(*state_, kSingleProcessId) : std::nullopt;
   lock.unlock();
-  if (report) send_report(node, *report, {});
+  if (ports_.settle(node, {}) && report) send_report(node, *report, {});
   reported_ = true;
   lock.lock();
   if (const std::string why = refusal(required_); !why.empty()) return model::Failure("the server does not start: " + why);
@@ -99,7 +99,7 @@ void RequirementKeeper::keep_reporting(net::Dispatcher& node, const std::functio
     const uint64_t id = node_id();
     const bool is_member = seen->find(model::NodeId(id)) != nullptr;
     const auto report = is_member ? due_report(*seen, id) : std::nullopt;
-    const bool failed = report && !send_report(node, *report, stop);
+    const bool failed = is_member && !(ports_.settle(node, stop) && (!report || send_report(node, *report, stop)));
     if (is_member) reported_ = true;
     if (failed) {
       os::sleep_for(kReportRetryInterval, stop);

@@ -16,15 +16,16 @@
 #include "net/gateway/access_guard.h"
 #include "net/gateway/dispatcher.h"
 #include "os/mutex.h"
+#include "server/serve/port_guard.h"
 
 namespace stator::server {
 
 // Any thread, but only one calls the methods that start and stop it.
 class RequirementKeeper {
  public:
-  // `guard` outlives this.
-  RequirementKeeper(net::AccessGuard& guard, model::Protections own, model::WeakenedProtections weakened)
-      : guard_(guard), own_(own), weakened_(weakened) {}
+  // `guard` and `ports` outlive this.
+  RequirementKeeper(net::AccessGuard& guard, PortGuard& ports, model::Protections own, model::WeakenedProtections weakened)
+      : guard_(guard), ports_(ports), own_(own), weakened_(weakened) {}
 
   // NodeOptions::state_changed. Call it before the guard gets the state, so that no request passes between the two.
   void state_changed(std::shared_ptr<const cluster::ClusterState> state);
@@ -49,6 +50,7 @@ class RequirementKeeper {
   std::string refusal(const model::Protections& required) const;
 
   net::AccessGuard& guard_;
+  PortGuard& ports_;
   const model::Protections own_;
   const model::WeakenedProtections weakened_;
   std::atomic<bool> reported_{false};

@@ -38,6 +38,7 @@
 #include "server/serve/console_peers.h"
 #include "server/serve/node_setup.h"
 #include "server/serve/open_server.h"
+#include "server/serve/port_guard.h"
 #include "server/serve/redaction.h"
 #include "server/serve/replace_store.h"
 #include "server/serve/replaced_cluster.h"
@@ -168,7 +169,8 @@ class ServerProcess {
     if (!config_.in_memory) storage::make_private_if_empty(config_.data_dir);
     if (config_.cluster) {
       if (const auto why = why_replaced(*disk_, config_.data_dir)) return model::Failure(*why);
-      replaced_ = replace_damaged_store(*disk_, config_, version_, node_options_.replaced_replicas);
+      if (Step loaded = load_master_keys(); !loaded) return loaded;
+      replaced_ = replace_damaged_store(*disk_, config_, version_, keys_, node_options_.replaced_replicas);
     }
     if (replaced_ == StoreReplaced::kStopped) return {};
     if (replaced_ == StoreReplaced::kWiped) metrics_.storage_damage_total.Increment();  // it was met before this start
@@ -182,7 +184,7 @@ class ServerProcess {
     if (!config_.in_memory && storage::lacks_start_reserve_support(config_.data_dir))
       spdlog::warn("this file system cannot reserve space for the next start: keep other programs from filling the disk");
     if (Step done = start_guarding(); !done) return done;
-    reloads_.watch_master_keys({config_, keys_, *users_, encryption_.get(), *node_, [this] { return node_->id().value; }});
+    reloads_.watch_master_keys({config_, keys_, *users_, encryption_.get(), *node_, [this] { return node_->id().value; }, ports_});
     net::Dispatcher& gate = tests_.start(*trigger_gate_, [this] { return node_->ready(); });
     // A single process opens its port when its tables are there. Nodes of a cluster need each other for that.
     if (!config_.cluster && !tests_.wait_until_loaded()) return {};
@@ -262,22 +264,24 @@ class ServerProcess {
     routes.push_back(net::command_route("/access", command));
     std::ranges::move(reloads_.routes(), std::back_inserter(routes));
     routes.push_back(regions_.route());
+    routes.push_back(ports_.route([this] { return running_.load() ? node_.get() : nullptr; }));
     std::ranges::move(console_->routes(), std::back_inserter(routes));
     return routes;
   }
 
   Step start_admin() {
-    const auto access = admin_access(config_, audit_);
+    auto access = admin_access(config_, audit_);
     if (!access) return model::Failure(access.error());
     auto tls_of_nodes = link_tls(config_);
     if (!tls_of_nodes) return model::Failure(tls_of_nodes.error());
     tls_ = access->tls;
     link_tls_ = std::move(*tls_of_nodes);
-    if (Step listens = regions_.listen(access_.auth); !listens) return listens;
+    if (Step listens = regions_.listen(access_.auth, ports_.closed()); !listens) return listens;
     const ServerCertificates certificates{tls_, link_tls_.credentials, regions_.credentials(), config_.security.cluster_certs,
                                           config_.region.certs};
     add_server_metrics(metrics_, config_, certificates, audit_, [this] { return health_.ready(); });
     reloads_.watch_files(certificates, *access);
+    ports_.guard_admin_port(*access, record_.token_prefix());
     auto admin = start_admin_port(config_, admin_routes(*access), *access);
     if (!admin) return model::Failure(admin.error());
     admin_ = std::move(*admin);
@@ -313,6 +317,8 @@ class ServerProcess {
   void add_cluster_options(actors::NodeOptions& options) {
     options.cluster = cluster_options(config_, admin_->port());
     options.cluster->tls = std::move(link_tls_);
+    options.cluster->tls.keys = keys_;
+    options.cluster->tls.closed = ports_.closed();
     options.cluster->replaced = [this](const std::string& peer) { end_as_replaced(*disk_, config_.data_dir, peer); };
     options.cluster->profile = profile_source(config_, keys_, options.encrypted);
     options.store_failed = end_at_once;
@@ -321,10 +327,16 @@ class ServerProcess {
     if (!again) options.store_damaged = std::ref(start_anew_);
   }
 
-  Step start_node() {
+  Step load_master_keys() {
     const auto keys = master_keys_of(config_, environment_variable);
     if (!keys) return model::Failure(keys.error());
     keys_ = *keys;
+    return {};
+  }
+
+  Step start_node() {
+    if (Step loaded = config_.cluster ? Step() : load_master_keys(); !loaded) return loaded;
+    ports_.before_node_starts(keys_);
     if (Step checked = check_before_start(*disk_, config_, keys_, version_); !checked) return checked;
     if (keys_) spdlog::debug("master key id={}", keys_->id());
     users_.emplace(guard_, keys_);
@@ -334,6 +346,7 @@ class ServerProcess {
     options.index_lag = tests_.index_lag();
     options.holds_expiry = tests_.holds_expiry();
     options.state_changed = [this](std::shared_ptr<const cluster::ClusterState> state) {
+      ports_.state_changed(state);
       regions_.state_changed(state);
       tests_.state_changed(state);
       keeper_->state_changed(state);
@@ -342,7 +355,7 @@ class ServerProcess {
     };
     if (regions_.transport()) options.region = {config_.region.name, regions_.address(), regions_.transport(), regions_.gate()};
     if (Step opened = open_storage(options); !opened) return opened;
-    keeper_.emplace(guard_, running_protections(config_, options.encrypted), config_.weakened);
+    keeper_.emplace(guard_, ports_, running_protections(config_, options.encrypted), config_.weakened);
     if (config_.cluster) add_cluster_options(options);
     const consumers::TriggerRules rules{config_.trigger_exec, config_.trigger_hosts,
                                         environment_without_secrets(config_.security, keys_.get())};
@@ -352,6 +365,7 @@ class ServerProcess {
     if (!node && encryption_) encryption_->undo_if_unused();
     if (!node) return model::Failure(node.error());
     node_ = std::move(*node);
+    ports_.node_has_started();
     if (std::string wrong = regions_.wrong_name(); !wrong.empty()) return model::Failure(std::move(wrong));
     if (encryption_) encryption_->start();
     trigger_gate_.emplace(*node_, rules);
@@ -415,7 +429,7 @@ class ServerProcess {
     record_.add_addresses(local_url(config_, api_->port()), local_url(config_, admin_->port()), instance_);
     serving_ = node_.get();  // last, so that commands recognize a node as soon as it is ready
     warn_if_open(config_);
-    print_banner(config_, access_.auth, version_, api_->port(), admin_->port());
+    print_banner(config_, access_.auth, version_, api_->port(), admin_->port(), ports_.admin_token_path());
     return {};
   }
 
@@ -438,6 +452,7 @@ class ServerProcess {
   std::atomic<bool> lacks_encryption_{false};
 
   // Each may use those before it.
+  PortGuard ports_{config_};
   monitoring::Metrics metrics_{version_, commit_of_version(full_version())};
   monitoring::AuditLog audit_{audit_options(config_)};
   std::shared_ptr<net::TlsCredentials> tls_;
@@ -454,7 +469,7 @@ class ServerProcess {
   net::AccessGuard guard_{access_.auth, audit_};
   std::optional<RequirementKeeper> keeper_;
   ServerReloads reloads_;
-  ServerHealth health_{{config_, serving_, running_, tests_, keeper_, guard_, reloads_, watchdog_}};
+  ServerHealth health_{{config_, serving_, running_, tests_, keeper_, guard_, reloads_, watchdog_, ports_}};
   std::optional<AccessState> users_;
   actors::HomeThread home_;
   actors::NodeOptions node_options_ = node_options_of(config_, plan_);

@@ -96,6 +96,7 @@ monitoring::Problems ServerHealth::problems() const {
   }
   if (const net::HttpServer* api = api_) add_connection_limit(*api, subject, problems);
   if (auto open = open_server_problem(parts_.config, subject); open && !too_weak) problems.push_back(std::move(*open));
+  parts_.ports.add_problems(subject, problems);
   parts_.reloads.add_problems(subject, problems);
   add_unopened_secrets(parts_.guard, subject, problems);
   return problems;

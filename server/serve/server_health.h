@@ -29,6 +29,7 @@ class ServerHealth {
     const net::AccessGuard& guard;
     const ServerReloads& reloads;
     const Watchdog& watchdog;
+    const PortGuard& ports;
   };
   explicit ServerHealth(Parts parts) : parts_(parts) {}
 

@@ -19,20 +19,20 @@
 namespace stator::server {
 namespace {
 
-// A server uses the first that it can, and commands read both. The runtime folder is the second choice, because the user's last
-// logout deletes it while servers in the background keep running (pam_systemd(8)).
-std::vector<std::string> server_record_folders() {
-  std::vector<std::string> folders{"/tmp/stator-servers-" + std::to_string(::geteuid())};
-  if (const std::string runtime = environment_variable("XDG_RUNTIME_DIR").value_or(""); runtime.starts_with('/'))
-    folders.push_back(runtime + "/stator-servers");
-  return folders;
-}
-
 // Whoever can write a record can direct commands, with their tokens, to any address.
 bool is_private_record_folder(const std::string& folder) {
   struct stat status = {};
   return ::lstat(folder.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == ::geteuid() &&
          (status.st_mode & (S_IRWXG | S_IRWXO)) == 0;
+}
+
+std::string token_prefix_of(const std::filesystem::path& record, const std::string& data_dir) {
+  return data_dir.empty() ? (record.parent_path() / ("." + record.filename().string() + ".")).string() : data_dir + "/";
+}
+
+void remove_server_record(const std::filesystem::path& record) {
+  for (const char* name : {kAdminTokenFile, kMetricsTokenFile}) ::unlink((token_prefix_of(record, "") + name).c_str());
+  ::unlink(record.c_str());
 }
 
 // Deletes the records with this prefix whose servers have ended, and returns the paths of the others.
@@ -45,7 +45,7 @@ std::vector<std::string> sweep_server_records(const std::string& folder, const s
     const int file = ::open(entry->path().c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0) continue;
     if (::flock(file, LOCK_SH | LOCK_NB) == 0) {
-      ::unlink(entry->path().c_str());
+      remove_server_record(entry->path());
     } else {
       live.push_back(entry->path());
     }
@@ -74,6 +74,7 @@ std::vector<RecordedServer> read_server_records(const std::string& prefix) {
       const std::vector<std::string_view> fields = model::split(text, '\0');
       RecordedServer& server = servers.emplace_back();
       server.data_dir = fields[0];
+      server.token_prefix = token_prefix_of(path, server.data_dir);
       if (fields.size() < 4 || text.back() != '\0') continue;
       server.api_url = fields[1];
       server.admin_url = fields[2];
@@ -86,7 +87,16 @@ std::vector<RecordedServer> read_server_records(const std::string& prefix) {
 
 }  // namespace
 
-ServerRecord::ServerRecord(const std::string& data_dir) {
+// A server uses the first that it can, and commands read both. The runtime folder is the second choice, because the user's last
+// logout deletes it while servers in the background keep running (pam_systemd(8)).
+std::vector<std::string> server_record_folders() {
+  std::vector<std::string> folders{"/tmp/stator-servers-" + std::to_string(::geteuid())};
+  if (const std::string runtime = environment_variable("XDG_RUNTIME_DIR").value_or(""); runtime.starts_with('/'))
+    folders.push_back(runtime + "/stator-servers");
+  return folders;
+}
+
+ServerRecord::ServerRecord(const std::string& data_dir) : data_dir_(data_dir) {
   std::error_code ignored;
   const std::string absolute = data_dir.empty() ? "" : std::filesystem::absolute(data_dir, ignored).string();
   const std::string start_folder = environment_variable(kStartFolderVariable).value_or(folder_identity("."));
@@ -112,9 +122,11 @@ ServerRecord::ServerRecord(const std::string& data_dir) {
 
 ServerRecord::~ServerRecord() {
   if (file_ < 0) return;
-  ::unlink(path_.c_str());
+  remove_server_record(path_);
   ::close(file_);
 }
+
+std::string ServerRecord::token_prefix() const { return file_ < 0 && data_dir_.empty() ? "" : token_prefix_of(path_, data_dir_); }
 
 void ServerRecord::add_addresses(const std::string& api_url, const std::string& admin_url, const std::string& instance) {
   if (file_ >= 0 && ::lockf(file_, F_TLOCK, 0) != 0)

@@ -15,8 +15,9 @@ struct RecordedServer {
   // These are empty while the server starts.
   std::string api_url;
   std::string admin_url;
-  std::string instance;  // see net/http/admin_hint.h
-  int pid = 0;           // 0 for an earlier release, and for a process in another PID namespace
+  std::string instance;           // see net/http/admin_hint.h
+  int pid = 0;                    // 0 for an earlier release, and for a process in another PID namespace
+  std::string token_prefix = {};  // as ServerRecord::token_prefix()
 };
 
 class ServerRecord {
@@ -29,11 +30,18 @@ class ServerRecord {
 
   // A failure is only logged, because a container may have no folder that can be written.
   void add_addresses(const std::string& api_url, const std::string& admin_url, const std::string& instance);
+  // The start of the paths of the generated tokens: the data folder and a slash, or for a server in memory a name beside the
+  // record. Empty if that could not be made.
+  std::string token_prefix() const;
 
  private:
+  const std::string data_dir_;
   std::string path_;
   int file_ = -1;
 };
+
+// The folders that may hold this user's records.
+std::vector<std::string> server_record_folders();
 
 // Returns this user's live servers that were started in `folder`.
 std::vector<RecordedServer> servers_started_in(const std::string& folder);

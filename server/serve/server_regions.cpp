@@ -11,9 +11,10 @@
 
 namespace stator::server {
 
-model::Result<void, std::string> ServerRegions::listen(bool authenticates) {
+model::Result<void, std::string> ServerRegions::listen(bool authenticates, std::function<bool()> closed) {
   if (config_.name.empty()) return {};
   net::RegionLinkOptions options{{config_.listen_host, config_.listen_port}};
+  options.closed = std::move(closed);
   options.limits.awaits_protections = true;
   options.limits.copy_bytes_per_second = uint64_t{config_.copy_mbit_per_second} * 1'000'000 / 8;
   if (!config_.certs.empty()) {

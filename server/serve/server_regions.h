@@ -2,6 +2,7 @@
 // commands of the admin port. Without --region it only explains what is missing.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -19,7 +20,7 @@ class ServerRegions {
   explicit ServerRegions(RegionConfig config) : config_(std::move(config)) {}
 
   // Before the node starts. `authenticates`: --auth. The error is a sentence for the operator.
-  model::Result<void, std::string> listen(bool authenticates);
+  model::Result<void, std::string> listen(bool authenticates, std::function<bool()> closed);
   // Both null without --region.
   net::RegionTransport* transport() const { return link_.get(); }
   net::RegionGate* gate() const { return gate_.get(); }

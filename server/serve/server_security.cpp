@@ -49,12 +49,11 @@ model::Result<net::AdminAccess, std::string> admin_access(const ServeConfig& con
   const SecurityConfig& security = config.security;
   net::AdminAccess access;
   access.audit = &audit;
+  if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
+  if (!security.metrics_token_file.empty()) access.metrics_token = std::make_shared<net::AdminToken>(security.metrics_token_file);
   if (!security.admin_token_file.empty()) {
-    if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
     access.token = std::make_shared<net::AdminToken>(security.admin_token_file);
-    if (!security.metrics_token_file.empty())
-      access.metrics_token = std::make_shared<net::AdminToken>(security.metrics_token_file);
-  } else if (!serves_only_loopback(config)) {
+  } else if (!config.access.auth && !serves_only_loopback(config)) {
     spdlog::warn("anybody who reaches {} can read /metrics and /cluster: --admin-token-file asks for a token", config.host);
   }
   if (security.tls_cert.empty()) return access;

@@ -17,15 +17,11 @@ namespace {
 constexpr std::chrono::seconds kStartCheckTimeout{2};
 
 // Returns the replies of those that respond and belong to a cluster.
-std::vector<cluster::IdentifyReply> identify_members(const std::vector<std::string>& addresses, const SecurityConfig& security,
-                                                     std::string_view version) {
-  const bool in_clear = security.cluster_tls == net::LinkTlsMode::kOff;
-  const auto transport = LinkInitTransport::start(kStartCheckTimeout, version, in_clear ? std::string() : security.cluster_certs);
-  if (!transport) return {};  // the node's own link fails for the same reason, and reports it
+std::vector<cluster::IdentifyReply> identify_members(LinkInitTransport& transport, const std::vector<std::string>& addresses) {
   std::vector<std::future<model::Result<cluster::IdentifyReply, std::string>>> calls;
   for (const std::string& text : addresses) {
     if (const auto address = net::parse_link_address(text))
-      calls.push_back(std::async(std::launch::async, [&transport, to = *address] { return (*transport)->identify(to); }));
+      calls.push_back(std::async(std::launch::async, [&transport, to = *address] { return transport.identify(to); }));
   }
   std::vector<cluster::IdentifyReply> replies;
   for (auto& call : calls) {
@@ -57,20 +53,28 @@ model::Result<void, std::string> check_before_start(storage::FileSystem& disk, c
   if (!config.cluster) return {};
   const auto read = storage::read_cluster_file(disk, config.data_dir);
   if (!read) return {};  // the node reports that when it opens the folder
+  const auto transport = LinkInitTransport::start(kStartCheckTimeout, version, config, keys);
+  if (!transport) return {};  // the node's own link fails for the same reason, and reports it
   if (const std::optional<storage::ClusterFile>& file = *read) {
     const auto self = std::ranges::find(file->members, file->node, &model::NodeIdentity::id);
     const std::string address = net::to_string(net::LinkAddress{config.cluster->listen_host, config.cluster->listen_port});
     if (self == file->members.end() || self->link_address == address) return {};
-    const auto there = identify_members({self->link_address}, config.security, version);
+    const auto there = identify_members(**transport, {self->link_address});
     if (there.empty() || there.front().cluster_id != file->cluster_id || there.front().self.id != file->node) return {};
     return model::Failure("this data folder belongs to node " + std::to_string(file->node.value) + ", which is running at " +
                           self->link_address + ". Each node needs a --data-dir and a --node-id of its own, not a copy");
   }
+  if (config.access.auth && !keys) {
+    return model::Failure(
+        std::string("with --auth on, the nodes of a cluster need a common master key: write one with `openssl "
+                    "rand -hex 32`, or take the cluster's, and name it with --master-key"));
+  }
   // Joining compares the keys too, but by then the folder would be encrypted, and would not open with the right key.
   if (!config.security.encrypt_data.value_or(false)) return {};
   const cluster::NodeProfile own = profile_source(config, keys, true)();
-  std::string conflict;
-  for (const cluster::IdentifyReply& member : identify_members(config.cluster->join, config.security, version)) {
+  const auto members = identify_members(**transport, config.cluster->join);
+  std::string conflict = (*transport)->refused_for_key() == 0 ? "" : "lacks the master key of the nodes in --join";
+  for (const cluster::IdentifyReply& member : members) {
     conflict = cluster::master_key_conflict(own, member.self.id, member.profile);
     if (conflict.empty()) break;
   }

@@ -18,7 +18,8 @@ namespace stator::server {
 std::function<cluster::NodeProfile()> profile_source(const ServeConfig& config, std::shared_ptr<const model::MasterKeys> keys,
                                                      bool encrypted);
 
-// Fails if the folder is a copy of that of a running node, or is new and would be encrypted with another key than the cluster's.
+// Fails if the folder is a copy of that of a running node, or is new and has no key for --auth on, or would be encrypted with
+// another key than the cluster's.
 // Nodes that do not respond within two seconds are no obstacle. A single process always passes.
 model::Result<void, std::string> check_before_start(storage::FileSystem& disk, const ServeConfig& config,
                                                     const std::shared_ptr<const model::MasterKeys>& keys,

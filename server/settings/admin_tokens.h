@@ -9,14 +9,14 @@
 
 namespace stator::server {
 
-// REQUIRES: `security` has an admin token.
 inline model::Result<void, std::string> check_admin_tokens(const SecurityConfig& security) {
   const auto admin = net::AdminToken::read(security.admin_token_file);
-  if (!admin) return model::Failure("admin-token-file: " + admin.error());
+  if (!admin && !security.admin_token_file.empty()) return model::Failure("admin-token-file: " + admin.error());
   if (security.metrics_token_file.empty()) return {};
   const auto metrics = net::AdminToken::read(security.metrics_token_file);
   if (!metrics) return model::Failure("metrics-token-file: " + metrics.error());
-  if (*metrics == *admin) return model::Failure(std::string("metrics-token-file: it holds the admin token; make another one"));
+  if (admin && *metrics == *admin)
+    return model::Failure(std::string("metrics-token-file: it holds the admin token; make another one"));
   return {};
 }
 

@@ -286,7 +286,8 @@ constexpr std::array kSettings{
     Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE", "N", "Tables",
             "Partitions that a new table starts with, up to 64; 0 means one [0]", set_partitions_per_table,
             kSame<&Draft::partitions_per_table>},
-    Setting{"auth", "STATOR_AUTH", "on|off", "Security", "on or off: accept only signed requests that policies allow [off]",
+    Setting{"auth", "STATOR_AUTH", "on|off", "Security",
+            "on or off: accept only signed requests that policies allow, and close the other ports [off]",
             [](Draft& config, std::string_view text) { return set_auth(config.access, text); }, kEnforced,
             {.regions_inherit = true}},
     // The image sets this. STATOR_AUTH=off would override a configuration file that turns authentication on.
@@ -313,11 +314,12 @@ constexpr std::array kSettings{
     Setting{"tls-key", "STATOR_TLS_KEY", "PATH", "Security", "PEM key of that certificate [in the certificate's file]",
             [](Draft& config, std::string_view text) { return set_path(config.security.tls_key, text); }, kOwn,
             {.path = kPlainPath, .regions_inherit = true}},
-    Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "PATH", "Security", "File with a token that the admin port asks for",
+    Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "PATH", "Security",
+            "File with a token that the admin port asks for [with --auth on, a generated one in DATA-DIR/admin.token]",
             [](Draft& config, std::string_view text) { return set_path(config.security.admin_token_file, text); },
             kAllOrNone<&SecurityConfig::admin_token_file>, {.path = kPlainPath, .regions_inherit = true}},
     Setting{"metrics-token-file", "STATOR_METRICS_TOKEN_FILE", "PATH", "Security",
-            "File with a second token, which can only read /metrics",
+            "File with a second token, which can only read /metrics [with --auth on, a generated one in DATA-DIR/metrics.token]",
             [](Draft& config, std::string_view text) { return set_path(config.security.metrics_token_file, text); }, kOwn,
             {.path = kPlainPath, .regions_inherit = true}},
     Setting{"disk-reserve", "STATOR_DISK_RESERVE", "N", "Storage",
@@ -468,7 +470,7 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
 
 // Puts together what the sources said of the cluster, once all are read.
 model::Result<ServeConfig, Message> finish(Draft draft) {
-  if (auto complaint = contradiction(draft.security); !complaint.empty()) return usage_error(std::move(complaint));
+  if (auto complaint = contradiction(draft.security, draft.access.auth); !complaint.empty()) return usage_error(std::move(complaint));
   if (auto complaint = contradiction(draft.region); !complaint.empty()) return usage_error(std::move(complaint));
   if (!draft.address) {
     if (draft.of_a_cluster == nullptr) return static_cast<ServeConfig&&>(std::move(draft));

@@ -61,10 +61,10 @@ std::string set_path(std::string& path, std::string_view text) {
   return {};
 }
 
-std::string contradiction(const SecurityConfig& config) {
+std::string contradiction(const SecurityConfig& config, bool auth) {
   if (config.tls_cert.empty() && !config.tls_key.empty()) return "tls-key needs tls-cert, the certificate that it belongs to";
-  if (!config.metrics_token_file.empty() && config.admin_token_file.empty())
-    return "metrics-token-file needs admin-token-file: without that, the admin port asks for no token";
+  if (!config.metrics_token_file.empty() && config.admin_token_file.empty() && !auth)
+    return "metrics-token-file needs admin-token-file or auth on: without those, the admin port asks for no token";
   if (config.cluster_tls != net::LinkTlsMode::kOff && config.cluster_certs.empty())
     return "cluster-tls needs cluster-certs, a folder that `stator cluster certs` has made";
   return {};

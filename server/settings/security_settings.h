@@ -42,7 +42,7 @@ std::string set_cluster_tls(SecurityConfig& config, std::string_view text);
 std::string set_path(std::string& path, std::string_view text);
 
 // What is wrong with all of them together; empty: nothing.
-std::string contradiction(const SecurityConfig& config);
+std::string contradiction(const SecurityConfig& config, bool auth);
 
 // "off", "optional" or "required".
 std::string_view word_of(net::LinkTlsMode mode);

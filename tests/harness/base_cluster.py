@@ -5,7 +5,7 @@ import json
 import urllib.error
 import urllib.request
 
-from harness.server import LOG_TAIL_LINES, _status_bytes, dynamodb_client
+from harness.server import LOG_TAIL_LINES, _status_bytes, dynamodb_client, token_headers
 from harness.waiting import DEADLINE_S
 
 
@@ -41,10 +41,15 @@ class BaseCluster:
     def rss_bytes(self, number):
         return _status_bytes(self.pid(number), "VmRSS")
 
+    def admin_headers(self, number):
+        """With the token that the node has generated, if any."""
+        return token_headers(self.node_folder(number) / "admin.token")
+
     def _ask(self, number, path):
         """(status, body) from the admin port, or None if it does not respond."""
+        request = urllib.request.Request(self.endpoint(number, "admin_port") + path, headers=self.admin_headers(number))
         try:
-            with urllib.request.urlopen(self.endpoint(number, "admin_port") + path, timeout=DEADLINE_S) as response:
+            with urllib.request.urlopen(request, timeout=DEADLINE_S) as response:
                 return response.status, response.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()

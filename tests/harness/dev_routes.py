@@ -8,7 +8,7 @@ import urllib.request
 def post(server, path, body=None, headers=None):
     """(status, the answer: its JSON, or its text)."""
     data = b"" if body is None else json.dumps(body).encode()
-    request = urllib.request.Request(f"http://127.0.0.1:{server.admin_port}{path}", data, headers or {}, method="POST")
+    request = urllib.request.Request(f"http://127.0.0.1:{server.admin_port}{path}", data, server.admin_headers() | (headers or {}), method="POST")
     try:
         response = urllib.request.urlopen(request, timeout=60)
     except urllib.error.HTTPError as refusal:

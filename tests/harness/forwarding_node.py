@@ -13,6 +13,7 @@ class ForwardingNode(Server):
         cluster.wait_until_whole()
         node = cluster.node(1)
         self.port, self.admin_port = node["port"], node["admin_port"]
+        self.admin_headers = dict
 
     def alive(self):
         """A node that has ended is not replaced, so this raises instead of returning False."""

@@ -53,6 +53,7 @@ class Server:
         self.cwd = cwd
         self.port = 0
         self.admin_port = 0
+        self.token_file = None  # of the generated admin token
         self.process = None
         self.archive_folder = None
         if watched:
@@ -115,6 +116,8 @@ class Server:
         if not endpoint or not metrics:
             return False
         self.port, self.admin_port = int(endpoint[1]), int(metrics[1])
+        token = re.search(r"^  token +(.*)$", text, re.MULTILINE)
+        self.token_file = token and pathlib.Path(self.cwd or ".", token[1])
         return True
 
     def _answers(self):
@@ -175,14 +178,26 @@ class Server:
     def streams(self, **config):
         return dynamodb_client(self.endpoint, service="dynamodbstreams", **config)
 
+    def admin_headers(self):
+        return token_headers(self.token_file)
+
     def metrics(self):
         """The admin port's /metrics, as text."""
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin_port}/metrics", timeout=DEADLINE_S) as response:
+        request = urllib.request.Request(f"http://127.0.0.1:{self.admin_port}/metrics", headers=self.admin_headers())
+        with urllib.request.urlopen(request, timeout=DEADLINE_S) as response:
             return response.read().decode()
 
     def metric(self, name):
         """The value of one series, by its whole name."""
         return next(float(line.rpartition(" ")[2]) for line in self.metrics().splitlines() if line.rpartition(" ")[0] == name)
+
+
+def token_headers(path):
+    """The header with the token of that file, if there is one."""
+    try:
+        return {"Authorization": f"Bearer {path.read_text().strip()}"} if path else {}
+    except FileNotFoundError:
+        return {}
 
 
 def _status_bytes(pid, field):

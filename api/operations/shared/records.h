@@ -2,7 +2,7 @@
 // (model/document.h). Plain values; pure.
 //
 //   kUser            alice                       kGroup   dev            kRole   app
-//   kAccessKey       AKIA...; "sessions": the key that session tokens are made with
+//   kAccessKey       AKIA...; "sessions": the key that session tokens are made with; "admin-tokens": those of the admin port
 //   kPolicy          user/alice/orders           a policy "orders" of the user; likewise group/dev/..., role/app/...
 //   kResourcePolicy  table/orders                and table/orders/stream/LABEL
 //   kEncryptionKey   the key's id, a UUID
@@ -19,6 +19,10 @@ namespace stator::access {
 inline constexpr std::string_view kAccount = "000000000000";
 inline constexpr std::string_view kRootUser = "root";  // the account's own: it has no record, and needs no policy
 inline constexpr std::string_view kSessionsKey = "sessions";
+inline constexpr std::string_view kAdminTokensKey = "admin-tokens";  // from log format 14 on (server/serve/port_guard.h)
+
+// Whether a document of kind kAccessKey is a user's key, and not a secret of the cluster itself.
+inline bool is_key_of_user(std::string_view name) { return name != kSessionsKey && name != kAdminTokensKey; }
 
 struct UserRecord {
   std::string id;       // "AIDA..."

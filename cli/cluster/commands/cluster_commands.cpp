@@ -3,19 +3,23 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <thread>
 
 #include "cli/cluster/commands/cluster_recover.h"
 #include "cli/cluster/commands/region_launcher.h"
 #include "cli/cluster/launch/cluster_endpoint.h"
+#include "cli/cluster/launch/cluster_prometheus.h"
 #include "cli/cluster/local/cluster_certs.h"
 #include "cli/cluster/local/node_log.h"
+#include "cli/cluster/remote/admin_ports.h"
 #include "cli/cluster/status/cluster_status.h"
 #include "cli/server_names.h"
 #include "server/output/terminal.h"
 #include "server/remote/cluster_init.h"
 #include "server/remote/link_init_transport.h"
+#include "server/serve/port_guard.h"
 
 namespace stator::cli {
 namespace {
@@ -42,16 +46,36 @@ int write_certificates(const CertificateOptions& options) {
   return 0;
 }
 
+// What the flags name; else what the launcher's folder has; else what a node with this process's settings would have.
+LinkSecrets link_secrets_of(const ClusterCommand& command) {
+  if (!command.link.certs.empty() || command.link.master_key.kind != KeySource::Kind::kNone) return command.link;
+  const ClusterFolder folder(command.data_dir);
+  const auto state = folder.load();
+  LinkSecrets secrets = state ? folder.link_secrets(*state) : LinkSecrets{folder.certs_path_if_made()};
+  if (!command.peers.empty() && secrets.master_key.kind == KeySource::Kind::kNone)
+    secrets.master_key = configured_key_source(command.data_dir == kClusterFolderDefault ? "" : command.data_dir);
+  return secrets;
+}
+
+int close_ports(const ClusterCommand& command) {
+  constexpr std::chrono::seconds kTimeout{15};  // longer than the request's own deadline
+  const auto admin = find_admin_ports(command.admin);
+  if (!admin) return fail(admin.error());
+  const auto runs = [](const AdminPort& port) { return !port.node || process_state(port.node->process) == ProcessState::kUp; };
+  const auto port = std::ranges::find_if(admin->ports, runs);
+  const AdminRequest request{kClosePortsPath, admin->token, "{}"};
+  const auto done = ask_admin_port(port == admin->ports.end() ? admin->ports.front() : *port, request, kTimeout);
+  if (!done) return fail(done.error());
+  reload_prometheus(ClusterFolder(command.data_dir));  // one that 0.2.0 has started sends no token yet
+  std::puts("the ports are closed: the admin port needs a token, and the port between nodes the master key or a certificate");
+  return 0;
+}
+
 }  // namespace
 
 int run(const ClusterCommand& command, const Launcher& called) {
   Launcher launcher = called;
-  launcher.certs = command.certs;
-  if (launcher.certs.empty()) {
-    const ClusterFolder folder(command.data_dir);
-    const auto state = folder.load();
-    launcher.certs = state ? folder.link_certs(*state) : folder.certs_path_if_made();
-  }
+  launcher.link = link_secrets_of(command);
   spdlog::set_level(spdlog::level::off);  // what the link logs would go to stdout, which is for the command's answer
   if (const auto code = run_on_regions(command, called)) return *code;
   switch (command.verb) {
@@ -99,6 +123,8 @@ int run(const ClusterCommand& command, const Launcher& called) {
       return rolling_restart(command, launcher);
     case ClusterVerb::kFinalizeVersion:
       return send_request(command, launcher, cluster::AdministerVerb::kFinalizeVersion);
+    case ClusterVerb::kClosePorts:
+      return close_ports(command);
     case ClusterVerb::kSplit:
       return split_table(command, launcher);
     case ClusterVerb::kRecover:
@@ -130,7 +156,7 @@ int show_log(const ClusterCommand& command) {
 }
 
 int initialise(const ClusterCommand& command, const Launcher& launcher) {
-  auto transport = LinkInitTransport::start(kInitCallTimeout, launcher.version, launcher.certs);
+  auto transport = LinkInitTransport::start(kInitCallTimeout, launcher.version, launcher.link);
   if (!transport) return fail(transport.error());
   const cluster::ClusterId id = new_cluster_id();  // one for all attempts
   const auto deadline = std::chrono::steady_clock::now() + kInitPatience;
@@ -147,7 +173,8 @@ int initialise(const ClusterCommand& command, const Launcher& launcher) {
       case InitOutcome::Kind::kAgain:
         break;
     }
-    if (std::chrono::steady_clock::now() >= deadline) return fail("not initialised: " + outcome.text);
+    if (std::chrono::steady_clock::now() >= deadline || (*transport)->refused_for_key() != 0)
+      return fail("not initialised: " + outcome.text);
     std::this_thread::sleep_for(kInitRetry);
   }
 }

@@ -163,14 +163,15 @@ std::string fault_lines(const ClusterState& state, const ClusterNode& node) {
 }
 
 std::string banner_head(const ClusterState& state, const Readiness& readiness, const Launcher& launcher) {
+  const ClusterNode& serving = *state.find(*readiness.ready.begin());
   return "\nStator " + launcher.version + ": " + count_of(readiness.ready.size(), "node") +
          (readiness.ready.size() == 1 ? " serves" : " serve") + " the DynamoDB API\n\n  endpoint " + client_url(state) +
-         "\n  console  " + state.find(*readiness.ready.begin())->admin() + "/console\n";
+         "\n  console  " + serving.admin() + "/console\n" +
+         (serving.token_file.empty() ? "" : "  token    " + serving.token_file + "\n");
 }
 
 std::string cluster_client_lines(const ClusterState& state, const ClusterNode& serving) {
-  const bool auth = model::lower_case(state.setting("auth")) == "on";
-  return client_lines(client_url(state), auth, serving.tls_cert, state.setting("region"));
+  return client_lines(client_url(state), has_auth(state.settings), serving.tls_cert, state.setting("region"));
 }
 
 std::string stop_line(const ClusterFolder& folder, const Launcher& launcher, bool foreground) {

@@ -52,7 +52,7 @@ class LocalRegions {
     if (!chosen.empty()) return run(command_for(chosen), launcher_);
     if (command_.verb == ClusterVerb::kStatus) return show();
     constexpr ClusterVerb kForAll[] = {ClusterVerb::kStop, ClusterVerb::kPurge, ClusterVerb::kRollingRestart,
-                                       ClusterVerb::kFinalizeVersion};
+                                       ClusterVerb::kFinalizeVersion, ClusterVerb::kClosePorts};
     if (std::ranges::count(kForAll, command_.verb) == 0)
       return fail(command_.data_dir + " holds the regions " + region_names(names_) + ": choose one with --region");
     const int code = for_each(names_, command_.verb);

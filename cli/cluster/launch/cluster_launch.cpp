@@ -97,7 +97,7 @@ model::Result<void, std::string> refuse_second_copy(const ClusterFolder& folder,
       const auto address = net::parse_link_address(text);
       if (!address) continue;
       if (!transport) {
-        auto started = LinkInitTransport::start(kInitCallTimeout, state.version, folder.link_certs(state));
+        auto started = LinkInitTransport::start(kInitCallTimeout, state.version, folder.link_secrets(state));
         if (!started) return model::Failure(started.error());
         transport = std::move(*started);
       }
@@ -132,7 +132,7 @@ class Initialiser {
   Initialiser(const Launcher& launcher, const ClusterFolder& folder, const ClusterState& state, Readiness& result)
       : result_(result) {
     for (const ClusterNode& node : state.nodes) peers_.push_back({kClusterHost, node.link_port});
-    auto transport = LinkInitTransport::start(kInitCallTimeout, launcher.version, folder.link_certs(state));
+    auto transport = LinkInitTransport::start(kInitCallTimeout, launcher.version, folder.link_secrets(state));
     if (transport) {
       transport_ = std::move(*transport);
     } else {
@@ -248,6 +248,7 @@ model::Result<void, std::string> launch(ClusterFolder& folder, ClusterState& sta
     node.tls_cert = state.setting("tls-cert");
     node.cluster_tls = state.cluster_tls();
     node.token_file = state.setting("admin-token-file");
+    if (node.token_file.empty() && has_auth(state.settings)) node.token_file = data_dir + "/" + kAdminTokenFile;
     if (auto done = folder.save(state); !done) return done;
   }
   await_listening(state, nodes);
@@ -285,7 +286,7 @@ static monitoring::Problems problems_reported_by(const ClusterNode& node) {
 static void approve_if_waiting(const ClusterFolder& folder, const ClusterState& state, const ClusterNode& node) {
   const auto asks = [](const monitoring::Problem& one) { return one.text.find("`stator cluster replace ") != std::string::npos; };
   if (std::ranges::none_of(problems_reported_by(node), asks)) return;
-  const auto transport = LinkInitTransport::start(kInitCallTimeout, state.version, folder.link_certs(state));
+  const auto transport = LinkInitTransport::start(kInitCallTimeout, state.version, folder.link_secrets(state));
   if (!transport) return;  // the node's log names the command
   const cluster::AdministerRequest request{cluster::AdministerVerb::kReplace, model::NodeId(node.id)};
   for (const ClusterNode& peer : state.nodes) {

@@ -146,6 +146,10 @@ std::string prometheus_line(const ClusterFolder& folder) {
          " --storage.tsdb.path=" + shell_quoted(folder.prometheus_data_path());
 }
 
+void reload_prometheus(const ClusterFolder& folder) {
+  if (const auto running = running_prometheus(folder)) send_signal(running->process, SIGHUP);
+}
+
 void stop_prometheus(const ClusterFolder& folder) {
   if (const auto running = running_prometheus(folder)) end_prometheus(running->process);
 }

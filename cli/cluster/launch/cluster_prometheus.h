@@ -18,6 +18,9 @@ model::Result<void, std::string> start_prometheus(ClusterFolder& folder);
 // For the banner: where it runs, or the command that starts one by hand.
 std::string prometheus_line(const ClusterFolder& folder);
 
+// Makes it read its configuration again. Does nothing if none runs for this folder.
+void reload_prometheus(const ClusterFolder& folder);
+
 // Returns when it has ended. Does nothing if none runs for this folder.
 void stop_prometheus(const ClusterFolder& folder);
 

@@ -17,6 +17,7 @@
 #include "cli/cluster/local/cluster_settings.h"
 #include "cli/prometheus_configuration.h"  // made by CMake: kPrometheusConfiguration is monitoring/prometheus.yml
 #include "model/digest.h"
+#include "model/text.h"
 #include "os/durable_file.h"
 #include "os/random.h"
 #include "server/serve/address_files.h"
@@ -80,6 +81,23 @@ std::string ClusterFolder::certs_path_if_made() const {
 std::string ClusterFolder::link_certs(const ClusterState& state) const {
   const std::string named = state.setting("cluster-certs");
   return named.empty() ? certs_path_if_made() : named;
+}
+
+LinkSecrets ClusterFolder::link_secrets(const ClusterState& state) const {
+  LinkSecrets secrets{link_certs(state)};
+  if (!has_auth(state.settings) && !state.weakened.has(model::Protection::kAuth)) return secrets;
+  SecurityConfig security;
+  set_master_key(security, state.setting("master-key"));
+  secrets.master_key = security.master_key;
+  for (const ClusterNode& node : state.nodes) {
+    if (secrets.master_key.kind == KeySource::Kind::kNone) secrets.master_key = key_source_in(node_path(node.id));
+  }
+  return secrets;
+}
+
+bool has_auth(const SettingValues& settings) {
+  const auto auth = settings.find("auth");
+  return auth != settings.end() && model::lower_case(auth->second) == "on";
 }
 
 bool ClusterFolder::holds_a_cluster() const { return access(state_path().c_str(), F_OK) == 0; }
@@ -220,7 +238,7 @@ std::string cluster_prometheus(std::string_view configuration, const SettingValu
       const std::string margin(*replaced, ' ');
       out += margin + "file_sd_configs:\n" + margin + "  - files: [\"targets.json\"]\n" + margin +
              "    refresh_interval: 5s\n";
-      if (settings.contains("admin-token-file")) {
+      if (has_admin_token(settings)) {
         const std::string token = needs_own_metrics_token(settings) ? kMetricsTokenFile : settings.at("metrics-token-file");
         out += margin + "authorization: {credentials_file: " + yaml_string(token) + "}\n";
       }

@@ -19,15 +19,21 @@
 #include <string>
 
 #include "cli/cluster/local/cluster_state.h"
+#include "cli/server_names.h"
 #include "model/result.h"
+#include "server/remote/link_secrets.h"
+#include "server/serve/address_files.h"
 
 namespace stator::cli {
 
-inline constexpr char kMetricsTokenFile[] = "metrics.token";
+bool has_auth(const SettingValues& settings);
 
-// Whether the launcher makes the token for Prometheus, so that the admin token never goes there.
+// Whether the nodes' admin ports ask for a token, which a setting names or the nodes generate.
+inline bool has_admin_token(const SettingValues& settings) { return settings.contains("admin-token-file") || has_auth(settings); }
+
+// Whether the launcher makes the token for Prometheus, so that the admin token never goes there, and no node's folder is needed.
 inline bool needs_own_metrics_token(const SettingValues& settings) {
-  return settings.contains("admin-token-file") && !settings.contains("metrics-token-file");
+  return has_admin_token(settings) && !settings.contains("metrics-token-file");
 }
 
 // Held while a command changes processes or files; released when this goes.
@@ -61,6 +67,8 @@ class ClusterFolder {
   std::string certs_path_if_made() const;
   // The same, or the folder that the settings name.
   std::string link_certs(const ClusterState& state) const;
+  // Those certificates and, if nodes may be running with --auth on, their master key.
+  LinkSecrets link_secrets(const ClusterState& state) const;
   std::string node_path(unsigned node) const { return path_ + "/node-" + std::to_string(node); }
   std::string log_path(unsigned node) const { return node_path(node) + "/stator.log"; }
 

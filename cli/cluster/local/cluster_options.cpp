@@ -93,8 +93,15 @@ void declare_nodes(VerbOptions& options, ClusterCommand& command, bool only_one)
   options.parsed<std::vector<std::string>>("N", only_one ? "Number of a node" : "Numbers of nodes", read);
 }
 
-void declare_link_certs(VerbOptions& options, ClusterCommand& command) {
-  options.text("--certs", command.certs, "Folder of certificates, for nodes with --cluster-tls");
+void declare_link_secrets(VerbOptions& options, ClusterCommand& command) {
+  options.text("--certs", command.link.certs, "Folder of certificates, for nodes with --cluster-tls");
+  const auto read = [&command](const std::string& text) -> OptionError {
+    SecurityConfig security;
+    const std::string error = text.empty() ? "" : set_master_key(security, text);
+    command.link.master_key = security.master_key;
+    return error.empty() ? std::nullopt : option_error("master-key: " + error);
+  };
+  options.parsed("--master-key", "Source of the master key, for nodes with --auth on (STATOR_MASTER_KEY)", read)->take_last();
 }
 
 void declare_peers(VerbOptions& options, ClusterCommand& command, const char* help = kPeersHelp) {
@@ -104,7 +111,7 @@ void declare_peers(VerbOptions& options, ClusterCommand& command, const char* he
     return option_error(verb + ": --peers names no node: give HOST:PORT,..., or leave it out");
   };
   options.parsed("--peers", help, read)->take_last();
-  declare_link_certs(options, command);
+  declare_link_secrets(options, command);
 }
 
 void declare_start(VerbOptions& options, ClusterCommand& command) {
@@ -127,15 +134,19 @@ void declare_start(VerbOptions& options, ClusterCommand& command) {
   options.check([&command] { return check_counts(command); });
 }
 
+void declare_server(VerbOptions& options, ClusterCommand& command) {
+  add_admin_flags(options.app(), command.admin);
+  options.app().callback([&command] {
+    if (!command.admin.data_dir.empty()) command.data_dir = command.admin.data_dir;
+  });
+}
+
 void declare_status(VerbOptions& options, ClusterCommand& command) {
   CLI::Option* watch = options.flag("--watch", command.watch, "Show it again every second, until Ctrl-C");
   options.flag("--check", command.check, "Exit with 1 unless all nodes are ready and all replicas up to date")->excludes(watch);
   options.flag("--check-restart", command.check_restart, "Exit with 1 unless it is safe to restart a node")->excludes(watch);
   declare_output(options, command);
-  add_admin_flags(options.app(), command.admin);
-  options.app().callback([&command] {
-    if (!command.admin.data_dir.empty()) command.data_dir = command.admin.data_dir;
-  });
+  declare_server(options, command);
   options.app().option_defaults()->group(kServerOptionsHeading);
   declare_peers(options, command);
 }
@@ -203,7 +214,7 @@ void declare_init(VerbOptions& options, ClusterCommand& command) {
         "peers: a cluster of two is refused: its majority is two, so the loss of either stops both; give 1, or 3 or more");
   };
   options.parsed("--peers", "The nodes' --cluster-addr, separated by commas", read)->take_last();
-  declare_link_certs(options, command);
+  declare_link_secrets(options, command);
 }
 
 void declare_recover(VerbOptions& options, ClusterCommand& command) {
@@ -309,6 +320,8 @@ constexpr std::array kVerbs{
          "Restart the endpoint, and the nodes one by one, without an outage", "--data-dir /srv/stator"},
     Verb{"finalize-version", ClusterVerb::kFinalizeVersion, declare_cluster_request, kChangeVerbs,
          "Finish an upgrade: write the newest format that all nodes read", "--peers db1:8200"},
+    Verb{"close-ports", ClusterVerb::kClosePorts, declare_server, kChangeVerbs,
+         "After an upgrade from 0.2.0, let --auth on protect every port", "--data-dir /var/lib/stator"},
     Verb{"split", ClusterVerb::kSplit, declare_split, kChangeVerbs, "Split partitions of a table", "Music --partitions 4"},
     Verb{"init", ClusterVerb::kInit, declare_init, kChangeVerbs,
          "Form a cluster from nodes that were started by hand", "--peers db1:8200,db2:8200,db3:8200"},

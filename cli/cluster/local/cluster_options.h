@@ -11,6 +11,7 @@
 #include "cli/options/admin_flags.h"
 #include "cli/server_names.h"
 #include "net/link/link_identity.h"
+#include "server/remote/link_secrets.h"
 #include "server/settings/config.h"
 #include "server/settings/setting_sources.h"
 
@@ -50,6 +51,7 @@ enum class ClusterVerb : uint8_t {
   kResumeMoves,
   kRollingRestart,
   kFinalizeVersion,
+  kClosePorts,
   kSplit,
   kCerts,
   kEndpoint,
@@ -101,7 +103,7 @@ struct ClusterCommand {
   unsigned rate = kDrillRateDefault;      // drill: writes a second, 1 to kDrillRateMax
   // init: 1 or at least 3, each once; decommission, finalize-version, split: of a cluster that was started by hand, whom to ask.
   std::vector<net::LinkAddress> peers;
-  std::string certs;             // with peers: of nodes that speak TLS; empty: the folder's, if it has some
+  LinkSecrets link;              // with peers; if neither is given, the folder's
   // cli/cluster/commands/region_launcher.h
   std::vector<std::string> regions;  // start
   std::string region;                // the one that is meant; empty: all

@@ -227,9 +227,7 @@ model::Result<std::string, std::string> check_secrets(const ClusterState& state,
     }
     key_id = keys->id();
   }
-  if (!security.admin_token_file.empty()) {
-    if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
-  }
+  if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
   if (!security.tls_cert.empty()) {
     const auto tls =
         net::TlsCredentials::load({.certificate = security.tls_cert, .key = security.tls_key_file(), .authority = {}});

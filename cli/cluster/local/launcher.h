@@ -15,7 +15,7 @@ namespace stator::cli {
 struct Launcher {
   std::string program;  // argv[0], or `stator`
   std::string version;
-  std::string certs = {};  // folder of certificates for the nodes' links; empty: they are asked in clear
+  LinkSecrets link = {};
 };
 
 inline constexpr int kInterrupted = 130;  // exit code

@@ -11,6 +11,7 @@
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
 #include "cli/cluster/local/nearby_server.h"
+#include "cli/cluster/remote/local_token.h"
 #include "cli/cluster/remote/server_search.h"
 #include "model/text.h"
 #include "net/admin/admin_token.h"
@@ -79,7 +80,8 @@ model::Result<AdminPorts, std::string> find_ports_by_settings(const AdminFlags& 
   if (!ports) return model::Failure(std::move(ports).error());
   if (flags.deletes && flags.url.empty() && flags.endpoint.empty() && flags.data_dir.empty())
     say("using the server at " + ports->front().url);
-  return AdminPorts{std::move(*ports), settings.token};
+  std::string token = settings.token.empty() ? find_local_token(*ports, flags.data_dir) : settings.token;
+  return AdminPorts{std::move(*ports), std::move(token)};
 }
 
 model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, const AdminRequest& request,
@@ -240,7 +242,8 @@ std::string admin_refusal(const AdminPort& port, const AdminRequest& request, co
     return port.url + " does not prove that it has this token, so it was not sent: check --admin-token-file, or name this " +
            "address in --admin";
   if (answer.status == 401) {
-    return port.url + (request.token.empty() ? " asks for a token: give --admin-token-file"
+    return port.url + (request.token.empty() ? " asks for a token: give --admin-token-file. Unless the server has that "
+                                               "setting, the file is admin.token in its data folder"
                                              : " refuses the token: give the server's own file with --admin-token-file");
   }
   api::json::Parser parser;

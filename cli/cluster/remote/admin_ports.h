@@ -30,7 +30,7 @@ struct AdminPort {
 
 struct AdminPorts {
   std::vector<AdminPort> ports;  // at least one
-  std::string token;             // empty: none was given
+  std::string token;             // empty: none was given or found
 };
 
 enum class DefaultPort : uint8_t { kUse, kRefuse };

@@ -25,7 +25,7 @@ constexpr auto kPatienceUnderWay = std::chrono::minutes(30);  // without any pro
 int administer(const Launcher& launcher, const std::vector<net::LinkAddress>& peers,
                const cluster::AdministerRequest& request, const std::string& done_text) {
   STATOR_ASSERT(!peers.empty(), "somebody has to be asked");
-  auto transport = LinkInitTransport::start(kCallTimeout, launcher.version, launcher.certs);
+  auto transport = LinkInitTransport::start(kCallTimeout, launcher.version, launcher.link);
   if (!transport) return fail(transport.error());
   ProgressPrinter printer;
   bool begun = false;
@@ -37,7 +37,7 @@ int administer(const Launcher& launcher, const std::vector<net::LinkAddress>& pe
     auto reply = (*transport)->administer(peer, asked);
     std::string text = reply ? reply->text : net::to_string(peer) + " does not answer: " + reply.error();
     const State state = reply ? reply->state : State::kAgain;
-    if (state == State::kRefused) return fail(text);
+    if (state == State::kRefused || (!begun && (*transport)->refused_for_key() >= peers.size())) return fail(text);
     if (state == State::kDone) {
       std::printf("%s\n", printable(done_text.empty() ? text : done_text).c_str());
       std::fflush(stdout);
@@ -58,14 +58,15 @@ int administer(const Launcher& launcher, const std::vector<net::LinkAddress>& pe
 
 model::Result<cluster::AdministerReply, std::string> ask(const Launcher& launcher, const std::vector<net::LinkAddress>& peers,
                                                          const cluster::AdministerRequest& request) {
-  auto transport = LinkInitTransport::start(kCallTimeout, launcher.version, launcher.certs);
+  auto transport = LinkInitTransport::start(kCallTimeout, launcher.version, launcher.link);
   if (!transport) return model::Failure(transport.error());
   const auto deadline = Clock::now() + kPatienceToBegin;
   for (size_t turn = 0;; ++turn) {
     auto reply = (*transport)->administer(peers[turn % peers.size()], request);
     if (reply && reply->state == State::kRefused) return model::Failure(reply->text);
     if (reply && reply->state != State::kAgain) return std::move(*reply);
-    if (Clock::now() > deadline) return model::Failure(reply ? reply->text : "no node answers: " + reply.error());
+    if (Clock::now() > deadline || (*transport)->refused_for_key() >= peers.size())
+      return model::Failure(reply ? reply->text : "no node answers: " + reply.error());
     if (stop_signal_came(kAskAgain)) return model::Failure(std::string("interrupted"));
   }
 }

@@ -9,7 +9,8 @@
 namespace stator::cli {
 
 ClusterCommand with_nearby_cluster(ClusterCommand command) {
-  for (const ClusterVerb verb : {ClusterVerb::kStart, ClusterVerb::kGrow, ClusterVerb::kRecover, ClusterVerb::kPurge}) {
+  for (const ClusterVerb verb :
+       {ClusterVerb::kStart, ClusterVerb::kGrow, ClusterVerb::kRecover, ClusterVerb::kPurge, ClusterVerb::kClosePorts}) {
     if (command.verb == verb) return command;
   }
   if (!command.searches_folder || names_running_server(command)) return command;

@@ -76,7 +76,7 @@ std::vector<NodeView> view_of_members(const NodeAnswer& source, uint64_t seed, c
 model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& command, const Launcher& launcher) {
   AdminFlags flags = command.admin;
   if (command.peers.empty()) return find_admin_ports(flags, DefaultPort::kRefuse);
-  const auto transport = LinkInitTransport::start(kRemoteStatusTimeout, launcher.version, launcher.certs);
+  const auto transport = LinkInitTransport::start(kRemoteStatusTimeout, launcher.version, launcher.link);
   if (!transport) return model::Failure(transport.error());
   std::string why;
   std::set<std::string> clusters;
@@ -88,6 +88,7 @@ model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& c
   }
   if (flags.url.empty() && is_rejected_certificate(monitoring::classify_connection_error(why)))
     return model::Failure(why + "; check the certificates of --certs and of the node before you restart any node");
+  if (flags.url.empty() && (*transport)->refused_for_key() != 0) return model::Failure(why);
   if (flags.url.empty()) return model::Failure(why + "; --peers takes the nodes' --cluster-addr, and needs --certs for TLS");
   flags.data_dir.clear();  // --peers has named the nodes
   flags.endpoint.clear();

@@ -166,7 +166,7 @@ function askForToken() {
           "fields",
           submit,
           previousNode && h("p", {}, `${arrivalText()} The token was not passed on.`),
-          muted("It is in the file that --admin-token-file names."),
+          muted("It is in the file that --admin-token-file names, or else in admin.token in the node's data folder."),
           field("Admin token", token),
           refused,
           submitButton("Open the console"),

@@ -34,7 +34,7 @@ StoreReplaced start(storage::FileSystem& files, ServeConfig& config) {
   config.data_dir = kFolder;
   config.cluster.emplace();
   std::vector<model::ReplicaId> replaced;
-  return replace_damaged_store(files, config, "test", replaced);
+  return replace_damaged_store(files, config, "test", nullptr, replaced);
 }
 
 TEST(ReplaceStore, ItsNumberAndTheOthersOutliveAWipeThatIsInterruptedAnywhere) {

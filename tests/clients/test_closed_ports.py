@@ -1,0 +1,291 @@
+"""With --auth on and no other setting, a stranger gets nothing but probes from any port. The server's own commands need no flag."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import stat
+import subprocess
+import tempfile
+
+import pytest
+from harness import raw_http, tables
+from harness.access import Access, wait_until_key_is_accepted
+from harness.commands import run
+from harness.owned import ended_after
+from harness.ports import free_ports
+from harness.previous_release import previous_release
+from harness.regions import EAST, WEST, Region, client_of, pair
+from harness.server import BINARY, ROOT, token_headers
+from harness.waiting import DEADLINE_S, wait_until
+
+AUTH = ["--auth", "on"]
+NOBODY = 65534
+PROBES = {"/livez", "/readyz", "/routable", "/caught-up"}
+# They say nothing about the data: the console's own files, and a random number that tells one process from another.
+STATIC = {"/console", "/instance"}
+REFUSAL = "accepts only those who have its master key: give --master-key"
+OLD_FORMAT = {**os.environ, "STATOR_TEST_FORMAT_MAX": "13"}
+
+
+@pytest.fixture(scope="module")
+def public_binary():
+    """A copy that other accounts can run, wherever the clone is."""
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        yield shutil.copy(BINARY, folder)
+
+
+@pytest.fixture
+def stranger(public_binary):
+    def run_as_nobody(*words):
+        command = [public_binary, *map(str, words)]
+        options = {"user": NOBODY, "group": NOBODY, "extra_groups": [], "cwd": "/", "env": {}, "timeout": DEADLINE_S}
+        return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False, **options)
+
+    return run_as_nobody
+
+
+def listening_ports(pid):
+    lines = subprocess.run(["ss", "-Hltnup"], capture_output=True, text=True, check=True).stdout.splitlines()
+    return {int(line.split()[4].rpartition(":")[2]) for line in lines if f"pid={pid}," in line}
+
+
+def paths_in_the_source():
+    """Every text of the server that looks like a path of a URL, so that a new route joins this test by itself."""
+    files = [file for folder in ("net", "server") for kind in ("*.cpp", "*.h") for file in (ROOT / folder).rglob(kind)]
+    return {path for file in files for path in re.findall(r'"(/[a-z][a-z/-]*)"', file.read_text())}
+
+
+def status_of(port, path, headers=None, method="GET"):
+    body = b"{}" if method == "POST" else None
+    return raw_http.request(port, method, path, body, {"x-stator-command": "1", **(headers or {})}).status
+
+
+def served_to_strangers(port):
+    return {path for path in paths_in_the_source() for method in ("GET", "POST") if status_of(port, path, method=method) < 400}
+
+
+def tokens_of(cluster, name):
+    return {(cluster.node_folder(number) / name).read_text() for number in cluster.numbers}
+
+
+def peers(cluster, number=1):
+    return ["--peers", f"127.0.0.1:{cluster.node(number)['link_port']}"]
+
+
+def new_client(cluster, name):
+    made = run("user", "add", name, "--admin-rights", "--output", "json", "--data-dir", cluster.data_dir)
+    assert made.returncode == 0, made.stdout
+    client = client_of(cluster.shared_endpoint(), EAST, key=json.loads(made.stdout), attempts=10)
+    for number in cluster.numbers:
+        wait_until_key_is_accepted(client_of(cluster.endpoint(number), EAST, key=json.loads(made.stdout), attempts=10))
+    return client
+
+
+def test_every_port_and_route_of_a_node(own_cluster, stranger):
+    cluster = own_cluster(args=[*AUTH, "--dev"])
+    node = cluster.node(1)
+    endpoint = cluster.state()["endpoint"]
+    assert listening_ports(node["pid"]) == {node["port"], node["admin_port"], node["link_port"]}
+    assert listening_ports(endpoint["pid"]) == {endpoint["port"]}
+
+    listed = raw_http.request(node["admin_port"], "GET", "/none", None, cluster.admin_headers(1)).body.decode()
+    assert {"/metrics", "/cluster", "/log"} <= set(re.findall(r"/[a-z-]+", listed)) <= paths_in_the_source()
+    assert served_to_strangers(node["admin_port"]) == PROBES | STATIC
+    for port in (node["port"], endpoint["port"]):
+        assert served_to_strangers(port) <= PROBES | {"/ping"}
+        assert raw_http.call(port, "ListTables", {}).error_name() == "UnrecognizedClientException"
+
+    for words in (["drain", 2], ["pause-moves"], ["finalize-version"], ["init"], ["status"]):
+        refused = stranger("cluster", *words, *peers(cluster))
+        assert refused.returncode == 1 and REFUSAL in refused.stdout, refused.stdout
+    refused = stranger("user", "add", "guest", "--admin", cluster.endpoint(1, "admin_port"))
+    assert refused.returncode == 1 and "admin.token in its data folder" in refused.stdout
+    cluster.run("status", "--check")
+
+
+def test_commands_prove_the_master_key(own_cluster, tmp_path):
+    cluster = own_cluster(args=AUTH)
+    key = cluster.node_folder(2) / "master.key"
+    (tmp_path / "other.key").write_text("1" * 64)
+    refused = run("cluster", "pause-moves", *peers(cluster), "--master-key", tmp_path / "other.key")
+    assert refused.returncode == 1 and REFUSAL in refused.stdout and "it does not have the key" in refused.stdout
+    refused = run("cluster", "pause-moves", *peers(cluster), "--master-key", tmp_path / "missing.key")
+    assert refused.returncode == 1 and "cannot read" in refused.stdout
+
+    assert run("cluster", "pause-moves", *peers(cluster), "--master-key", f"file:{key}").returncode == 0
+    (tmp_path / "stator.toml").write_text(f'master-key = "file:{key}"\n')
+    for variable, value in {"MASTER_KEY": key, "CONFIG": tmp_path / "stator.toml", "DATA_DIR": key.parent}.items():
+        command = [BINARY, "cluster", "resume-moves", *peers(cluster)]
+        subprocess.run(command, env={f"STATOR_{variable}": str(value)}, check=True, capture_output=True, timeout=DEADLINE_S)
+    cluster.run("drain", 2)
+
+
+def test_tokens_are_shared_and_outlast_the_master_key(own_cluster, tmp_path):
+    key = tmp_path / "master.key"
+    old, new = "1" * 64 + "\n", "2" * 64 + "\n"
+    key.write_text(old)
+    cluster = own_cluster(args=[*AUTH, "--master-key", f"file:{key}"])
+    client = new_client(cluster, "operator")
+    table = tables.create(client)
+    (token,) = tokens_of(cluster, "admin.token")
+    assert stat.S_IMODE((cluster.node_folder(1) / "admin.token").stat().st_mode) == 0o600
+
+    def master_key(*words):
+        return run("master-key", *words, "--data-dir", cluster.data_dir).returncode == 0
+
+    key.write_text(new + old)
+    wait_until(lambda: master_key("reseal"), "all nodes use the new key")
+    wait_until(lambda: master_key("status", "--check"), "the old key is unused")
+    cluster.start()
+    key.write_text(new)
+    cluster.rolling_restart()
+    cluster.add()
+    assert tokens_of(cluster, "admin.token") == {token}
+    client.put_item(TableName=table, Item={"pk": {"S": "after"}})
+
+    port, metrics = cluster.node(4)["admin_port"], token_headers(cluster.data_dir / "metrics.token")
+    assert [status_of(port, path, metrics) for path in ("/metrics", "/cluster")] == [200, 401]
+    assert 'credentials_file: "metrics.token"' in (cluster.data_dir / "prometheus.yml").read_text()
+    assert "admin-tokens" not in run("key", "list", "--data-dir", cluster.data_dir).stdout
+
+
+def test_a_node_that_prefers_a_key_which_the_others_lack_stays_connected(own_cluster):
+    cluster = own_cluster(args=AUTH)
+    key = cluster.node_folder(3) / "master.key"
+    key.write_text("3" * 64 + "\n" + key.read_text())
+    cluster.restart(3)
+    wait_until(lambda: cluster.says(3)["has_majority"], "node 3 has its peers")
+
+
+def test_a_node_with_another_key_is_shut_out_until_it_gets_the_right_one(own_cluster):
+    cluster = own_cluster(args=AUTH)
+    key = cluster.node_folder(3) / "master.key"
+    right = key.read_text()
+    cluster.kill(3)
+    key.write_text("3" * 64 + "\n")
+    restarting = subprocess.Popen([BINARY, "cluster", "restart", "3", "--data-dir", cluster.data_dir], stderr=subprocess.DEVNULL)
+    wait_until(lambda: "no master key in common" in json.dumps(cluster.problems(1)), "the problem names the key")
+    key.write_text(right + "3" * 64 + "\n")
+    assert restarting.wait(DEADLINE_S) == 0
+
+
+@pytest.mark.parametrize("in_memory", [False, True])
+def test_a_single_process(own_server, tmp_path, stranger, in_memory):
+    server = own_server(data_dir=None if in_memory else tmp_path / "data", args=[*AUTH, "--dev"], watched=False)
+    assert listening_ports(server.pid) == {server.port, server.admin_port}
+    assert served_to_strangers(server.admin_port) == PROBES | STATIC
+    assert stranger("user", "add", "guest", "--admin", f"http://127.0.0.1:{server.admin_port}").returncode == 1
+    Access(server).user("operator")
+    for words in (["user", "list"], ["reset"], ["cluster", "status"]):
+        done = run(*words, "--endpoint-url", f"http://localhost:{server.port}")
+        assert done.returncode == 0, done.stdout
+    metrics = token_headers(pathlib.Path(str(server.token_file).replace("admin.token", "metrics.token")))
+    assert [status_of(server.admin_port, path, metrics) for path in ("/metrics", "/cluster")] == [200, 401]
+
+    headers = server.admin_headers()
+    assert server.stop() == 0
+    assert server.token_file.exists() != in_memory
+    server.start()
+    assert (server.admin_headers() == headers) != in_memory
+    assert status_of(server.admin_port, "/metrics") == 401
+
+
+def test_a_found_token_goes_to_no_other_address(own_server, tmp_path):
+    first, second = (own_server(data_dir=tmp_path / name, args=AUTH, watched=False) for name in ("first", "second"))
+    second.token_file.unlink()
+    urls = f"http://127.0.0.1:{second.admin_port},http://127.0.0.1:{first.admin_port}"
+    done = run("user", "list", "--admin", urls)
+    assert "it was not sent" in done.stdout or done.returncode == 0
+    assert '"action":"admin:/access","error":"WrongToken"' not in (tmp_path / "second/audit.log").read_text()
+
+
+def test_turning_auth_on_and_off_node_by_node(own_cluster, stranger):
+    cluster = own_cluster()
+    table = tables.create(cluster.client(1))
+    cluster.start(*AUTH)
+    cluster.rolling_restart()
+    new_client(cluster, "operator").put_item(TableName=table, Item={"pk": {"S": "closed"}})
+    assert len(tokens_of(cluster, "admin.token")) == 1
+    assert all(stranger("cluster", "pause-moves", *peers(cluster, number)).returncode == 1 for number in cluster.numbers)
+    cluster.start("--auth", "off")
+    cluster.rolling_restart()
+    assert len(tables.scan_all(cluster.client(2, attempts=10), table)) == 1
+    assert status_of(cluster.node(1)["admin_port"], "/metrics") == 200
+
+
+def test_a_new_node_needs_a_master_key(tmp_path):
+    ports = free_ports(3)
+    where = ["--port", ports[0], "--admin-port", ports[1], "--cluster-addr", f"127.0.0.1:{ports[2]}", "--data-dir", tmp_path / "data"]
+    done = run("serve", *AUTH, "--node-id", "1", *map(str, where))
+    assert done.returncode == 1 and "need a common master key" in done.stdout
+
+
+def test_regions_without_certificates_accept_only_their_own_account(request, public_binary):
+    as_nobody = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+    with ended_after(request) as started:
+        east, west = Region(EAST, args=AUTH, watched=False), Region(WEST, args=AUTH, watched=False)
+        impostor = Region(WEST, args=AUTH, watched=False, binary=public_binary, cwd="/")
+        impostor.command = lambda command=impostor.command: [*as_nobody, *command()]
+        for region in (east, west, impostor):
+            started.append(region)
+            region.start()
+        pair(east, west)
+        token = ["--admin-token-file", str(impostor.token_file)]
+        impostor.run("region", "add", "-", *token, stdin=east.description())
+        wait_until(lambda: "only from its own account" in impostor.run("region", "list", *token).stdout, "the impostor is refused")
+
+
+def check_upgrade(cluster, upgrade, stranger):
+    client = new_client(cluster, "operator")
+    table = tables.create(client)
+
+    def open_admin_ports():
+        return [number for number in cluster.numbers if status_of(cluster.node(number)["admin_port"], "/metrics") == 200]
+
+    upgrade()
+    assert "finalize-version" in cluster.run("close-ports", code=1).stderr
+    wait_until(lambda: "writes format 14" in stranger("cluster", "finalize-version", *peers(cluster)).stdout, "all are registered")
+    cluster.add()
+    wait_until(lambda: open_admin_ports() == [1, 2, 3, 4], "the new node follows the others")
+    cluster.rolling_restart()
+    assert open_admin_ports() == [1, 2, 3, 4]
+    assert "stator cluster close-ports" in cluster.run("status", "--check", code=1).stdout
+
+    cluster.run("close-ports")
+    wait_until(lambda: not open_admin_ports() and len(tokens_of(cluster, "admin.token")) == 1, "all nodes have closed their ports")
+    assert all(stranger("cluster", "pause-moves", *peers(cluster, number)).returncode == 1 for number in cluster.numbers)
+    client.put_item(TableName=table, Item={"pk": {"S": "closed"}})
+    cluster.wait_until_whole()
+    cluster.run("close-ports")
+
+
+def test_an_upgraded_cluster_closes_its_ports_only_on_request(own_cluster, stranger):
+    cluster = own_cluster(args=AUTH, env=OLD_FORMAT)
+
+    def upgrade():
+        cluster.env = {**os.environ, "STATOR_TEST_FORMAT_MAX": "14"}
+        cluster.rolling_restart()
+
+    check_upgrade(cluster, upgrade, stranger)
+
+
+@pytest.mark.timeout(2 * 3600)  # The first run builds the previous release.
+def test_an_upgrade_from_the_previous_release(own_cluster, own_server, tmp_path, stranger):
+    cluster = own_cluster(args=AUTH, binary=previous_release())
+
+    def upgrade():
+        for cluster.binary in (str(BINARY), str(previous_release()), str(BINARY)):
+            cluster.rolling_restart()
+
+    check_upgrade(cluster, upgrade, stranger)
+
+    server = own_server(data_dir=tmp_path / "single", args=AUTH, binary=previous_release(), watched=False)
+    server.stop()
+    server.binary = str(BINARY)
+    server.start()
+    assert b"close-ports" in raw_http.request(server.admin_port, "GET", "/problems", None, {}).body
+    assert run("cluster", "close-ports", "--data-dir", server.data_dir).returncode == 0
+    wait_until(lambda: status_of(server.admin_port, "/metrics") == 401, "the admin port is closed")
