@@ -103,14 +103,22 @@ def test_the_same_request_runs_again_only_once_all_its_tables_were_replaced(own_
         client.get_waiter("table_not_exists").wait(TableName=table, WaiterConfig={"Delay": 0.05, "MaxAttempts": 200})
         tables.create(client, name=table)
 
+    def is_outcome_unknown():
+        try:
+            send()
+        except ClientError as error:
+            assert "outcome of that request is unknown" in str(error)
+            return True
+        return False
+
     def counts():
         return [[item["n"]["N"] for item in tables.scan_all(client, table)] for table in (home, other)]
 
     send()
     replace(home)
     assert pay(client, other, "order") == MISMATCH
-    with pytest.raises(ClientError, match="outcome of that request is unknown"):
-        send()
+    # The server keeps a deleted table for a moment. Until it is dropped, its record still shows the request to be a repetition.
+    wait_until(is_outcome_unknown, "the deleted table is dropped")
     assert counts() == [[], ["1"]]
     replace(other)
     send()
