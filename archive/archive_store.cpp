@@ -11,7 +11,6 @@ namespace stator::archive {
 namespace {
 
 constexpr std::string_view kSealedMagic = "stator-sealed\n";
-constexpr std::string_view kImportReports = "imports/";
 constexpr size_t kKeyIdBytes = 8;  // behind the first byte of what is sealed
 constexpr int kKeyCopies = 2;
 
@@ -68,7 +67,7 @@ Failure ArchiveStore::absent() const {
   return Failure(storage::Error{storage::ErrorCode::kIo,
                                 "The archive is unreachable: its label " + std::string(kLabelName) +
                                     " is not there. Mount it or move it back; if it is lost for good, `stator backup init "
-                                    "ARCHIVE` starts a new one in its place, which needs --encrypt to be encrypted",
+                                    "ARCHIVE` starts a new one in its place",
                                 address_});
 }
 
@@ -83,15 +82,20 @@ Result<void> ArchiveStore::put(const std::string& name, std::string_view bytes) 
   const auto found = label();
   if (!found) return Failure(found.error());
   if (!*found && label_required_) return absent();
-  found_encrypted_ = found->value_or(Label{}).encrypted;
-  if (!found->value_or(Label{}).encrypted || name.starts_with(kImportReports)) return objects_->put(name, bytes);
+  Label current = found->value_or(Label{});
+  if (!current.encrypted && must_encrypt()) {
+    current.encrypted = true;
+    if (auto written = write_label(current); !written) return written;
+  }
+  found_encrypted_ = current.encrypted;
+  if (!current.encrypted) return objects_->put(name, bytes);
   const auto key = key_for_writing();
   if (!key) return Failure(key.error());
   return objects_->put(name, std::string(kSealedMagic) + key->seal(bytes, name));
 }
 
 Result<void> ArchiveStore::put_unchecked(const std::string& name, std::string_view bytes) {
-  if (!found_encrypted_) return objects_->put(name, bytes);
+  if (!found_encrypted_) return must_encrypt() ? put(name, bytes) : objects_->put(name, bytes);
   std::optional<model::MasterKeys> key;
   {
     const os::MutexLock lock(mutex_);

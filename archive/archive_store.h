@@ -3,10 +3,11 @@
 //
 // An encrypted object is "stator-sealed\n" and its bytes as model/master_key.h seals them, bound to its name, under a data key.
 // Data keys lie in keys/, sealed with a master key, two copies each. Their objects are never replaced, so nodes may make keys at
-// the same time. The label, the keys and the error reports of imports are not encrypted.
+// the same time. Only the label and the keys are never encrypted.
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,6 +20,11 @@
 namespace stator::archive {
 
 inline constexpr std::string_view kKeysFolder = "keys/";
+
+// The object that lists the items which an import has refused.
+inline std::string import_errors_name(std::string_view import_id) {
+  return "imports/" + std::string(import_id) + "/errors.jsonl";
+}
 
 // MasterKeys::kKeyBytes from the system's random source.
 std::string random_key_bytes();
@@ -39,6 +45,9 @@ class ArchiveStore final : public ObjectStore {
   // From now on nothing is written without the label, and nothing is reported as not there: the error is absent().
   void require_label() { label_required_ = true; }
   Failure absent() const;
+  // While `wanted` returns true, a write first turns on encryption in the label. Call it before any thread writes.
+  void encrypt_when(std::function<bool()> wanted) { encryption_wanted_ = std::move(wanted); }
+  bool must_encrypt() const { return encryption_wanted_ && encryption_wanted_(); }
 
   // Whether the master key has changed since seal_keys() last succeeded. Does not block.
   bool has_new_master_key() const { return master_ && std::hash<std::string>()(master_->id()) != sealed_with_; }
@@ -79,6 +88,7 @@ class ArchiveStore final : public ObjectStore {
   const std::shared_ptr<ObjectStore> objects_;
   const std::string address_;
   const std::shared_ptr<const model::MasterKeys> master_;
+  std::function<bool()> encryption_wanted_;
   std::atomic<bool> label_required_{false};
   std::atomic<bool> found_encrypted_{false};  // by the last put()
   std::atomic<size_t> sealed_with_{0};        // a hash of the master key's id

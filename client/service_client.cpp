@@ -114,6 +114,15 @@ double ServiceClient::measure_clock_lead() {
   return sent_at > server_time ? os::system_clock_seconds() - server_time : 0;
 }
 
+model::Result<bool, ServiceError> ServiceClient::encrypts_data() {
+  // Finds an endpoint that serves. Any response will do, even a refusal.
+  if (auto called = call("DescribeEndpoints", "{}"); !called && called.error().type.empty())
+    return model::Failure(called.error());
+  const auto reply = nodes_[current_]->get({}, kShortCallTimeout);
+  if (!reply) return model::Failure(error_of(reply));
+  return reply->header(net::kEncryptedHeader).has_value();
+}
+
 RetryPolicy ServiceClient::retry_policy() const {
   return RetryPolicy(retries_, stop_, [this](const std::string& text) {
     const auto now = RetryPolicy::Clock::now();

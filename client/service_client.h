@@ -38,6 +38,8 @@ class ServiceClient final : public ClusterApi {
   // By how many seconds this machine's clock is ahead of the server's; 0 if it is not, or the server does not say. A consumer
   // that starts at a time in the server's future would skip records.
   double measure_clock_lead();
+  // Whether the server says that it encrypts its data. Fails if it does not respond.
+  model::Result<bool, ServiceError> encrypts_data();
 
  private:
   ServiceError error_of(const model::Result<net::HttpReply, std::string>& reply) const;

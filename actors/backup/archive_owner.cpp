@@ -69,13 +69,13 @@ ArchiveResult<void> publish_waiting_attempt(archive::ObjectStore& store, const a
 }
 
 ArchiveResult<void> warn_if_clear(ArchiveClient& client) {
-  if (!client.services().encrypted) return {};
+  if (!client.services().encrypted || client.store().must_encrypt()) return {};
   const auto label = client.store().label();
   if (!label) return archive_failure(label.error());
   if (!label->value_or(archive::Label{}).encrypted)
     spdlog::warn(
-        "archive: it is not encrypted, although the data folder is, so it gets new items in the clear; run "
-        "`stator backup init ARCHIVE --encrypt`");
+        "archive: it is not encrypted, although the data folder is, so it gets new items in the clear until all nodes "
+        "encrypt their data and `stator cluster finalize-version` has ended any upgrade");
   return {};
 }
 

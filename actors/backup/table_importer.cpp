@@ -160,11 +160,12 @@ archive::Result<void> TableImporter::read() {
 void TableImporter::save_errors(const std::function<bool()>& has_archive) {
   api::ImportOutcome& outcome = record_.outcome;
   if (outcome.errors == 0) return;
-  const std::string name = "imports/" + record_.id + "/errors.jsonl";
+  const std::string name = archive::import_errors_name(record_.id);
   outcome.failure_code = "ItemValidationError";
   outcome.failure_message = kSomeFailed;
   const bool saved = has_archive() && client_.store().put(name, errors_).ok();
-  outcome.failure_message += saved ? name + " in the archive" : "the first of them: " + errors_.substr(0, errors_.find('\n'));
+  outcome.failure_message += saved ? name + " in the archive, which `stator backup import-errors` prints"
+                                   : "the first of them: " + errors_.substr(0, errors_.find('\n'));
 }
 
 ArchiveResult<void> TableImporter::fail_or_wait(const ArchiveError& error, ErrorPlace place) {

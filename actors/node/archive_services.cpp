@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/internal/requirements.h"
 #include "archive/folder_store.h"
+#include "cluster/metadata/state_view.h"
 #include "storage/files/start_reserve.h"
 
 namespace stator::actors {
@@ -31,6 +33,14 @@ storage::Result<void> adjust_start_reserve(const NodeStorage& node, uint64_t byt
   return storage::keep_start_reserve(path, bytes, node.disk->room_for_jobs());
 }
 
+// Only once all nodes encrypt is it certain that they share a master key. An upgrade that can still be taken back changes
+// nothing.
+bool encrypts_existing_archive(const cluster::ClusterState* state) {
+  constexpr uint32_t kEncryptedArchiveFormatVersion = 14;
+  return state != nullptr && state->active_version >= kEncryptedArchiveFormatVersion &&
+         api::find_requirements(cluster::StateView(*state)).required.is_strongest(model::Protection::kEncryptData);
+}
+
 }  // namespace
 
 ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& storage, NodeContext& context,
@@ -49,6 +59,10 @@ ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& 
     auto objects = std::make_shared<archive::FolderStore>(files, folder.path() + "/archive");
     objects->use_budget(services.disk);
     services.store = std::make_shared<archive::ArchiveStore>(std::move(objects), "DATA-DIR/archive", options.master_keys);
+  }
+  if (services.store && options.encrypted) {
+    services.store->encrypt_when(
+        [&context, alone = !options.cluster] { return alone || encrypts_existing_archive(context.state().get()); });
   }
   services.encrypted = options.encrypted;
   services.buckets_in_data_folder = !options.buckets;

@@ -266,9 +266,22 @@ int init_archive(const BackupCommand& command) {
   return 0;
 }
 
+int print_import_errors(const BackupCommand& command) {
+  const auto store = open_archive_store(command.archive, command.s3, command.master_key, environment_variable);
+  if (!store) return fail_with({{}, store.error()});
+  const std::string id = command.source.substr(command.source.rfind('/') + 1);
+  const auto report = (*store)->get(archive::import_errors_name(id));
+  if (!report && report.error().code == storage::ErrorCode::kNotFound)
+    return fail_with({{}, command.archive + " has no error report of the import " + id});
+  if (!report) return fail_with({{}, report.error().text()});
+  std::fputs(printable_json(*report).c_str(), stdout);
+  return 0;
+}
+
 }  // namespace
 
 int run_backup(const BackupCommand& command) {
+  if (command.verb == BackupVerb::kImportErrors) return print_import_errors(command);
   if (command.verb == BackupVerb::kVerify) return verify_archive(command);
   if (command.verb == BackupVerb::kInit) return init_archive(command);
   const auto server = find_server(command.service);

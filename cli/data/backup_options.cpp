@@ -42,11 +42,14 @@ model::Result<BackupCommand, Message> read_backup_command(const std::vector<std:
   CLI::App* init =
       add_verb("init", "Mark a folder or bucket as an archive again, or turn on its encryption", "s3://backups/music --encrypt");
   init->add_flag("--encrypt", command.encrypt, "Have servers encrypt new objects");
-  for (CLI::App* verb : {verify, init}) {
+  CLI::App* errors = app.add_subcommand("import-errors", "Print the error report of an ImportTable job; needs no server");
+  errors->footer("Examples:\n  stator backup import-errors stator-data/archive ARN");
+  for (CLI::App* verb : {verify, init, errors}) {
     verb->add_option("archive", archive.address, "The folder or s3://BUCKET/PREFIX of --archive, or archive/ in a data folder")
         ->required();
     add_archive_flags(*verb, archive);
   }
+  errors->add_option("import", command.source, "The ARN or id of the import")->required();
   if (auto stopped = parse_options(app, arguments)) return model::Failure(std::move(*stopped));
   command.service.deletes = remove->parsed();
   command.aligned = list->count("--output") != 0;
@@ -54,6 +57,7 @@ model::Result<BackupCommand, Message> read_backup_command(const std::vector<std:
                  : restore->parsed() ? BackupVerb::kRestore
                  : verify->parsed()  ? BackupVerb::kVerify
                  : init->parsed()    ? BackupVerb::kInit
+                 : errors->parsed()  ? BackupVerb::kImportErrors
                  : remove->parsed()  ? BackupVerb::kDelete
                  : cancel->parsed()  ? BackupVerb::kCancel
                                      : BackupVerb::kList;
@@ -66,7 +70,7 @@ model::Result<BackupCommand, Message> read_backup_command(const std::vector<std:
     if (!at) return model::Failure(at.error());
     command.time = std::to_string(at->seconds());
   }
-  if (command.verb == BackupVerb::kVerify || command.verb == BackupVerb::kInit) {
+  if (verify->parsed() || init->parsed() || errors->parsed()) {
     auto address = read_archive_flags(archive, command.s3, command.master_key);
     if (!address) return usage_error("archive: " + std::move(address).error());
     command.archive = std::move(*address);

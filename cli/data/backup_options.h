@@ -12,15 +12,15 @@
 
 namespace stator::cli {
 
-enum class BackupVerb : uint8_t { kCreate, kList, kRestore, kVerify, kInit, kCancel, kDelete };
+enum class BackupVerb : uint8_t { kCreate, kList, kRestore, kVerify, kInit, kCancel, kDelete, kImportErrors };
 
 struct BackupCommand {
   BackupVerb verb = BackupVerb::kList;
   std::string table;    // kCreate, kCancel; kList: only of this one, or empty; kRestore: the new one
   std::string name;     // kCreate: the backup's
-  std::string source;   // kRestore: a backup's ARN, or a table's name; kDelete: an ARN
+  std::string source;   // kRestore: a backup's ARN, or a table's name; kDelete: an ARN; kImportErrors: an id or ARN
   std::string time;     // kRestore, of a table: seconds since 1970; empty: the latest
-  std::string archive;  // kVerify and kInit, as the next two: as --archive has it
+  std::string archive;  // kVerify, kInit and kImportErrors, as the next two: as --archive has it
   S3Settings s3;
   KeySource master_key;
   bool encrypt = false;  // kInit

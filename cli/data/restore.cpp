@@ -107,6 +107,7 @@ class Restore {
       : command_(command), environment_(environment), store_(store), encrypted_(encrypted) {}
 
   Done run() {
+    if (Done allowed = check_destination(); !allowed) return allowed;
     if (!command_.backup.empty()) {
       const auto backup = archive::find_backup(store_, command_.backup);
       return backup ? restore(backup->snapshot, backup->snapshot.base.table, 0) : failed(backup.error().text());
@@ -155,6 +156,24 @@ class Restore {
     uint32_t days = 0;
   };
 
+  model::Result<Server, std::string> destination() {
+    if (!server_) server_.emplace(find_server(command_.service, environment_));
+    if (!*server_) return model::Failure(server_->error().text.substr(std::string_view("stator: ").size()));
+    return **server_;
+  }
+
+  Done check_destination() {
+    if (!encrypted_ || command_.allow_unencrypted || (!command_.all && command_.into.empty())) return {};
+    const auto server = destination();
+    if (!server) return failed(server.error());
+    const auto encrypts = ServiceClient(*server).encrypts_data();
+    if (!encrypts) return failed(encrypts.error().message);
+    if (*encrypts) return {};
+    return failed(
+        "the archive is encrypted, and the server does not report that it encrypts its data: start all its nodes with "
+        "--encrypt-data on and a --master-key, or give --allow-unencrypted");
+  }
+
   Done restore(const archive::Source& source) {
     const auto snapshot = archive::open_source(store_, source);
     return snapshot ? restore(*snapshot, source.table, source.recovery_days) : failed(snapshot.error().text());
@@ -163,9 +182,8 @@ class Restore {
   model::Result<OpenedLoad, std::string> open_sink(const archive::Snapshot& snapshot, const model::Table& table,
                                                    uint32_t recovery_days) {
     if (!command_.all && command_.into.empty()) return OpenedLoad{std::make_unique<LinesSink>(command_.output, temporary_)};
-    if (!server_) server_.emplace(find_server(command_.service, environment_));
-    const auto& server = *server_;
-    if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
+    const auto server = destination();
+    if (!server) return model::Failure(server.error());
     LoadTarget target = command_.all ? LoadTarget{table.name, table, snapshot.time}
                                      : LoadTarget{command_.into, keys_and_indexes(table), snapshot.time};
     auto load = open_load_sink(*server, target);

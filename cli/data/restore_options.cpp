@@ -33,6 +33,8 @@ model::Result<RestoreCommand, Message> read_restore_command(const std::vector<st
       ->type_name("PATH");
   app.add_option("--into", command.into, "Create this table on the server, with its original keys and indexes")
       ->type_name("NAME");
+  app.add_flag("--allow-unencrypted", command.allow_unencrypted,
+               "Restore an encrypted archive even into a server that does not encrypt its data");
   app.add_option("--format", format, "Format of the summary of each table [text]")->check(CLI::IsMember({"text", "json"}));
   add_service_options(app, command.service);
   app.footer(

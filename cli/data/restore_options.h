@@ -25,6 +25,7 @@ struct RestoreCommand {
   std::optional<model::Stamp> time;  // of a table; none: the latest
   std::string output;                // a file; empty: standard output
   std::string into;                  // a new table; empty: none, but lines
+  bool allow_unencrypted = false;    // an encrypted archive may go into a server that is not encrypted
   bool json = false;                 // a JSON line about each table, on standard output
 };
 

@@ -16,6 +16,7 @@
 #include "cluster/metadata/new_tables.h"
 #include "cluster/metadata/sight.h"
 #include "cluster/metadata/state_view.h"
+#include "cluster/metadata/table_encryption.h"
 #include "cluster/metadata/version_gate.h"
 #include "model/assert.h"
 #include "model/byte_order.h"
@@ -197,6 +198,8 @@ api::Evaluation MetadataMachine::evaluate(const Command& command, model::Stamp s
     api::Evaluation evaluation = table_operation(**request).evaluate(view, **request, stamp);
     if (const auto* effects = std::get_if<api::Effects>(&evaluation)) {
       if (auto allowed = check_effects(newest(), *effects); !allowed.ok()) return std::move(allowed.error());
+      if (auto checked = placement_.in_memory ? api::Result<void>() : check_table_encryption(view, *effects); !checked.ok())
+        return std::move(checked.error());
       if (auto agreed = api::check_agreed(view, *effects); !agreed.ok()) return std::move(agreed.error());
     }
     return evaluation;

@@ -29,6 +29,7 @@ struct Placement {
   // The nodes' health and disks, and on request the groups, which takes time. Empty: all nodes are sound and have room.
   std::function<void(const ClusterState&, bool with_groups, Sight&)> observe = {};
   bool spaces_ttl_changes = true;  // see api::TableView
+  bool in_memory = false;          // there is no data folder to encrypt
 };
 
 // What a partition's leader reported last: given by the carrier, read by DescribeTable, not replicated. Zeros

@@ -49,6 +49,7 @@ struct GatewayOptions {
   std::function<bool()> healthy = {};        // what a GET answers; empty: always. Any thread
   std::function<bool()> routable = {};       // whether load balancers should send clients here; empty: always. Any thread
   std::function<bool()> sheds_clients = {};  // whether each response closes its connection; empty: never. Any thread; cheap
+  std::function<bool()> encrypted = {};      // whether a GET has kEncryptedHeader; empty: never. Any thread
   // The status of a GET that is a readiness check, which takes the place of `healthy`. Empty: none is. Any thread.
   std::function<std::optional<uint16_t>(const HttpRequest&)> probe = {};
 

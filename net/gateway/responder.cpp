@@ -113,6 +113,7 @@ void Responder::plain(Exchange exchange, uint16_t status, std::string body) {
   if (status != 404 && !options_.admin_hint.empty()) {
     response.add_header(kAdminPortHeader, options_.admin_hint);
     response.add_header(kServerTimeHeader, std::to_string(os::system_clock_micros()));
+    if (options_.encrypted && options_.encrypted()) response.add_header(kEncryptedHeader, "on");
   }
   response.body = std::move(body);
   send(std::move(exchange), std::move(response));

@@ -15,6 +15,9 @@ inline constexpr char kAdminPortHeader[] = "x-stator-admin";
 // In the same answer: the server's clock, in microseconds since 1970.
 inline constexpr char kServerTimeHeader[] = "x-stator-time";
 
+// In the same response, and only if all nodes of the cluster encrypt their data. `stator restore` looks for it.
+inline constexpr char kEncryptedHeader[] = "x-stator-encrypted";
+
 // On the admin port; answers with instance_json(), which shows that both ports belong to the same process.
 inline constexpr char kInstancePath[] = "/instance";
 

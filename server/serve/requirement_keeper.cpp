@@ -116,6 +116,11 @@ bool RequirementKeeper::lacks(model::Protection which) const {
   return std::ranges::count(own_.below(required_), which) != 0 && !weakened_.has(which);
 }
 
+bool RequirementKeeper::is_required(model::Protection which) const {
+  const os::MutexLock lock(mutex_);
+  return required_.is_strongest(which);
+}
+
 void RequirementKeeper::describe(net::ClusterDocument& document) const {
   const os::MutexLock lock(mutex_);
   document.protections = own_;

@@ -38,6 +38,8 @@ class RequirementKeeper {
   // Whether the node has tried to report, and has all that is required.
   bool ready() const { return reported_ && !guard_.is_too_weak(); }
   bool lacks(model::Protection which) const;
+  // Whether the cluster requires the strongest level.
+  bool is_required(model::Protection which) const;
   // Fills in the protections that this node has, and those that the cluster requires.
   void describe(net::ClusterDocument& document) const;
 

@@ -36,6 +36,7 @@
 #include "server/serve/bucket_rules.h"
 #include "server/serve/client_traffic.h"
 #include "server/serve/console_peers.h"
+#include "server/serve/master_key_place.h"
 #include "server/serve/node_setup.h"
 #include "server/serve/open_server.h"
 #include "server/serve/redaction.h"
@@ -306,6 +307,7 @@ class ServerProcess {
       options.check_keys = [this] { return encryption_->check_keys(); };
     }
     options.encrypted = encryption_ && encryption_->encrypts();
+    if (options.encrypted) health_.check_master_key_place(keys_.get());
     options.master_keys = keys_;
     return {};
   }
@@ -367,6 +369,7 @@ class ServerProcess {
   // Files are opened before a new node learns what is required, so it has to start again to inherit encryption.
   int end_without_encryption() const {
     if (keys_ && !config_.security.encrypt_data && ::setenv("STATOR_ENCRYPT_DATA", "on", 1) == 0) {
+      ::setenv(kInheritsEncryptionVariable, "1", 1);
       spdlog::warn("restarting with --encrypt-data on, which the cluster requires");
       restart_process(1);
     }
@@ -392,6 +395,7 @@ class ServerProcess {
     // Scripts wait for each node to answer here before they start the next one, or form the cluster.
     options.healthy = [this] { return health_.healthy(); };
     options.routable = [this] { return health_.routable(); };
+    options.encrypted = [this] { return keeper_->is_required(model::Protection::kEncryptData); };
     options.probe = [this](const net::HttpRequest& request) { return health_.probe(request); };
     options.sheds_clients = [this] { return health_.stopping() || (config_.cluster && node_->sheds_clients()); };
     gateway_.emplace(std::move(options), gate, metrics_);

@@ -1,6 +1,8 @@
 // Combines the node's health with the state of the server around it.
 #include "server/serve/server_health.h"
 
+#include <spdlog/spdlog.h>
+
 #include <string_view>
 #include <utility>
 
@@ -8,10 +10,15 @@
 #include "net/admin/cluster_document.h"
 #include "net/admin/problems_json.h"
 #include "net/http/query_string.h"
+#include "server/serve/master_key_place.h"
 #include "server/serve/open_server.h"
 
 namespace stator::server {
 namespace {
+
+constexpr char kKeyIsInside[] =
+    " is in the data folder that it encrypts: a copy of the folder can be read, and losing the folder makes its backups "
+    "unreadable";
 
 net::AdminRoute probe_route(const ServerHealth& health, std::string path, std::string refusal) {
   auto respond = [&health, refusal = std::move(refusal)](const net::HttpRequest& request) {
@@ -44,6 +51,11 @@ void add_connection_limit(const net::HttpServer& api, const std::string& node, m
 }
 
 }  // namespace
+
+void ServerHealth::check_master_key_place(const model::MasterKeys* keys) {
+  steps_to_move_key_ = steps_to_move_master_key(parts_.config.data_dir, parts_.config.security.master_key, keys);
+  if (steps_to_move_key_) spdlog::warn("the master key{}. {}", kKeyIsInside, *steps_to_move_key_);
+}
 
 bool ServerHealth::ready() const {
   const actors::Node* node = parts_.serving;
@@ -96,6 +108,11 @@ monitoring::Problems ServerHealth::problems() const {
   }
   if (const net::HttpServer* api = api_) add_connection_limit(*api, subject, problems);
   if (auto open = open_server_problem(parts_.config, subject); open && !too_weak) problems.push_back(std::move(*open));
+  if (steps_to_move_key_) {
+    const std::string key = "the master key of " + subject;
+    problems.push_back(make_problem(ProblemKind::kWeakProtections, key, key + kKeyIsInside));
+    problems.back().advice = *steps_to_move_key_ + ".";
+  }
   parts_.reloads.add_problems(subject, problems);
   add_unopened_secrets(parts_.guard, subject, problems);
   return problems;

@@ -34,6 +34,9 @@ class ServerHealth {
 
   // `api` stays valid while the admin port runs.
   void watch_connections(const net::HttpServer& api) { api_ = &api; }
+  // For an encrypted folder, before either node is set. It looks only once, so that a disk that hangs cannot block the admin
+  // port.
+  void check_master_key_place(const model::MasterKeys* keys);
   // The server has begun to stop.
   void set_stopping() { stopping_ = true; }
   bool stopping() const { return stopping_.load(std::memory_order_relaxed); }
@@ -58,6 +61,7 @@ class ServerHealth {
 
   const Parts parts_;
   std::atomic<const net::HttpServer*> api_{nullptr};
+  std::optional<std::string> steps_to_move_key_;
   std::atomic<bool> stopping_{false};
   mutable std::atomic<bool> was_ready_{false};
 };

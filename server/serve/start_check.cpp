@@ -9,7 +9,10 @@
 
 #include "cluster/metadata/agreement.h"
 #include "server/remote/link_init_transport.h"
+#include "server/serve/master_key_place.h"
+#include "server/settings/aws_settings.h"
 #include "server/settings/setting.h"
+#include "storage/files/encryption.h"
 
 namespace stator::server {
 namespace {
@@ -34,6 +37,14 @@ std::vector<cluster::IdentifyReply> identify_members(const std::vector<std::stri
   return replies;
 }
 
+model::Result<void, std::string> check_new_encryption(storage::FileSystem& disk, const ServeConfig& config,
+                                                      const model::MasterKeys* keys) {
+  const bool is_wanted = !config.in_memory && config.security.encrypt_data.value_or(false);
+  if (!is_wanted || storage::Encryption::is_on(disk, config.data_dir)) return {};
+  if (keys != nullptr && environment_variable(kInheritsEncryptionVariable)) return {};
+  return check_master_key_is_outside(config.data_dir, config.security.master_key, keys);
+}
+
 }  // namespace
 
 std::function<cluster::NodeProfile()> profile_source(const ServeConfig& config, std::shared_ptr<const model::MasterKeys> keys,
@@ -54,10 +65,12 @@ std::function<cluster::NodeProfile()> profile_source(const ServeConfig& config, 
 model::Result<void, std::string> check_before_start(storage::FileSystem& disk, const ServeConfig& config,
                                                     const std::shared_ptr<const model::MasterKeys>& keys,
                                                     std::string_view version) {
-  if (!config.cluster) return {};
+  auto encryptable = check_new_encryption(disk, config, keys.get());
+  if (!config.cluster) return encryptable;
   const auto read = storage::read_cluster_file(disk, config.data_dir);
   if (!read) return {};  // the node reports that when it opens the folder
   if (const std::optional<storage::ClusterFile>& file = *read) {
+    if (!encryptable) return encryptable;
     const auto self = std::ranges::find(file->members, file->node, &model::NodeIdentity::id);
     const std::string address = net::to_string(net::LinkAddress{config.cluster->listen_host, config.cluster->listen_port});
     if (self == file->members.end() || self->link_address == address) return {};
@@ -69,8 +82,15 @@ model::Result<void, std::string> check_before_start(storage::FileSystem& disk, c
   // Joining compares the keys too, but by then the folder would be encrypted, and would not open with the right key.
   if (!config.security.encrypt_data.value_or(false)) return {};
   const cluster::NodeProfile own = profile_source(config, keys, true)();
+  const auto members = identify_members(config.cluster->join, config.security, version);
+  // A new node of an existing cluster may keep its key where the others do, and reports the same problem.
+  if (!encryptable && members.empty()) {
+    return model::Failure(
+        encryptable.error() +
+        ". A node that joins an existing cluster needs that cluster's key instead, and a running node in --join");
+  }
   std::string conflict;
-  for (const cluster::IdentifyReply& member : identify_members(config.cluster->join, config.security, version)) {
+  for (const cluster::IdentifyReply& member : members) {
     conflict = cluster::master_key_conflict(own, member.self.id, member.profile);
     if (conflict.empty()) break;
   }

@@ -1,4 +1,4 @@
-// What a node of a cluster checks before it opens its data folder, and what it tells the other nodes about its configuration.
+// What a node checks before it opens its data folder, and what it tells the other nodes about its configuration.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,8 @@ std::function<cluster::NodeProfile()> profile_source(const ServeConfig& config, 
                                                      bool encrypted);
 
 // Fails if the folder is a copy of that of a running node, or is new and would be encrypted with another key than the cluster's.
-// Nodes that do not respond within two seconds are no obstacle. A single process always passes.
+// Nodes that do not respond within two seconds are no obstacle. Also fails, even for a single process, if the folder would be
+// newly encrypted with a key inside it (master_key_place.h).
 model::Result<void, std::string> check_before_start(storage::FileSystem& disk, const ServeConfig& config,
                                                     const std::shared_ptr<const model::MasterKeys>& keys,
                                                     std::string_view version);

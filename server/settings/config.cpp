@@ -304,7 +304,7 @@ constexpr std::array kSettings{
             [](Draft& config, std::string_view text) { return set_master_key(config.security, text); }, kEnforced,
             {.path = kKeySource, .regions_inherit = true, .may_hold_secret = true}},
     Setting{"encrypt-data", "STATOR_ENCRYPT_DATA", "on|off", "Security",
-            "on or off: encrypt the data folder, or decrypt it [as the folder is; off for a new one]",
+            "on or off: encrypt the data folder with a --master-key outside it, or decrypt it [as the folder is; off for a new one]",
             [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, model::lower_case(text)); },
             kEnforced, {.regions_inherit = true}},
     Setting{"tls-cert", "STATOR_TLS_CERT", "PATH", "Security", "PEM certificate; the API and the admin port then use only HTTPS",

@@ -164,6 +164,7 @@ model::Result<std::shared_ptr<const model::MasterKeys>, std::string> master_keys
         return Failed("auth is on, and " + source.text + " is missing: put it back, or say with --master-key where the key is. " +
                       "If there is none, write a new one there with `openssl rand -hex 32`, and create new access keys");
       }
+      if (config.security.encrypt_data.value_or(false)) return Keys();  // that key must not be in the folder
       // Made, locked, and known to be ours. What is wrong with it is for the node to say, which opens it next.
       const auto disk = storage::disk_file_system();
       const auto folder = storage::DataFolder::open(*disk, config.data_dir);

@@ -21,8 +21,9 @@ model::Result<std::string, std::string> run_secret_command(const std::string& co
 // Reads the keys. The error is one line, and shows nothing of a key.
 model::Result<model::MasterKeys, std::string> read_master_keys(const KeySource& source, const Environment& environment);
 
-// The keys of a server: as its setting says, or its data folder's file. A single process makes that file where it is missing. A
-// node of a cluster does not, since it could not open what the others seal: null. To be called before the node opens its folder.
+// The keys of a server: as its setting says, or its data folder's file. A single process makes that file where it is missing,
+// unless it is to encrypt the folder. A node of a cluster never does, since it could not open what the others seal. Both then get
+// null. To be called before the node opens its folder.
 model::Result<std::shared_ptr<const model::MasterKeys>, std::string> master_keys_of(const ServeConfig& config,
                                                                                     const Environment& environment);
 

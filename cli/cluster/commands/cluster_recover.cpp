@@ -17,6 +17,7 @@
 #include "server/remote/link_init_transport.h"
 #include "server/settings/aws_settings.h"
 #include "storage/files/cluster_file.h"
+#include "storage/files/encryption.h"
 #include "storage/files/layout.h"
 
 namespace stator::cli {
@@ -117,6 +118,9 @@ model::Result<void, std::string> check_single_process(const ClusterFolder& folde
   SecurityConfig security;
   if (const std::string source = state.setting("master-key"); !source.empty()) set_master_key(security, source);
   const auto disk = storage::disk_file_system();
+  if (!storage::Encryption::is_on(*disk, folder.path())) {
+    if (auto outside = check_key_for_new_encryption(folder, state); !outside) return outside;
+  }
   const auto opened = SurvivingFolder::open(*disk, folder.path(), {}, security.master_key);
   if (!opened) return model::Failure(opened.error().text());
   if (const auto damage = opened->damage(); !damage.empty())

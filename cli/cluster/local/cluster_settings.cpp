@@ -10,6 +10,7 @@
 #include "cli/cluster/local/launcher.h"
 #include "cli/options/serve_options.h"
 #include "model/text.h"
+#include "server/serve/master_key_place.h"
 #include "server/serve/open_server.h"
 #include "server/settings/admin_tokens.h"
 #include "server/settings/aws_settings.h"
@@ -242,6 +243,13 @@ model::Result<std::string, std::string> check_secrets(const ClusterState& state,
   return key_id;
 }
 
+model::Result<void, std::string> check_key_for_new_encryption(const ClusterFolder& folder, const ClusterState& state) {
+  const auto config = parse_stored(state);
+  if (!config || !config->security.encrypt_data.value_or(false)) return {};
+  const auto keys = read_master_keys(config->security.master_key, environment_variable);
+  return check_master_key_is_outside(folder.path(), config->security.master_key, keys ? &*keys : nullptr);
+}
+
 model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, ClusterState& state,
                                                   const ClusterCommand& command) {
   const bool had_key_source = state.settings.contains("master-key");
@@ -265,6 +273,10 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
   const auto checked = check_secrets(state, environment_variable);
   if (!checked) return model::Failure(checked.error() + "; no node was started or stopped");
   state.master_key_id = *checked;
+  if (std::ranges::none_of(state.nodes, is_encrypted)) {
+    if (const auto outside = check_key_for_new_encryption(folder, state); !outside)
+      return model::Failure(outside.error() + "; no node was started or stopped");
+  }
   // A new node would refuse this too, but only after the setting was stored.
   const bool starts_new_node = command.verb == ClusterVerb::kAdd || !folder.holds_node_data();
   if (const auto config = parse_stored(state); config && starts_new_node) {
@@ -335,6 +347,8 @@ VariableChanges node_variables(const ClusterState& state, Resources machine) {
   changes["STATOR_CORES"] = std::to_string(share.cores);
   changes["STATOR_MEMORY"] = std::to_string(share.memory_bytes);
   changes[kInitIsOptionalVariable] = state.init_must_load ? std::nullopt : std::optional<std::string>("1");
+  // prepare_settings() has checked the place of the key for the cluster as a whole.
+  changes[kInheritsEncryptionVariable] = "1";
   // The endpoint learns at once that a node stops.
   if (!state.settings.contains("drain-delay")) changes["STATOR_DRAIN_DELAY"] = "0";
   return changes;

@@ -28,7 +28,10 @@ SettingValues inherited_security(const std::vector<ClusterState>& regions);
 // keys. Called before a running node is stopped. Returns the id of the key that seals; empty without the setting master-key.
 model::Result<std::string, std::string> check_secrets(const ClusterState& state, const Environment& environment);
 
-// Both of the above for a command that is about to start nodes, with this process's environment. Reports changes on stderr. Does
+// For a `folder` in which nothing is encrypted yet: fails if the settings would encrypt it with a master key inside it.
+model::Result<void, std::string> check_key_for_new_encryption(const ClusterFolder& folder, const ClusterState& state);
+
+// All of the above for a command that is about to start nodes, with this process's environment. Reports changes on stderr. Does
 // not save the state.
 model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, ClusterState& state,
                                                   const ClusterCommand& command);
