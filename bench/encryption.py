@@ -5,6 +5,7 @@ their ratios:
 """
 
 import argparse
+import secrets
 
 from comparison import in_turns
 from comparison.process import run_script
@@ -14,7 +15,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     in_turns.add_options(parser)
     options = parser.parse_args()
-    with in_turns.filled({"clear": {}, "encrypted": {"args": ["--encrypt-data", "on"]}}) as servers:
+    encrypted = ["--encrypt-data", "on", "--master-key", f"command:echo {secrets.token_hex(32)}"]
+    with in_turns.filled({"clear": {}, "encrypted": {"args": encrypted}}) as servers:
         in_turns.compare(in_turns.runners(servers, in_turns.PUTS), options)
 
 

@@ -8,6 +8,7 @@ from harness import tables
 from harness.access import Access, allow, deny
 from harness.bulk_put import IF_ABSENT, SLOW, BulkPut, item, numbered, text_of
 from harness.dev_routes import post
+from harness.encryption import ENCRYPTED
 from harness.owned import ended_after
 from harness.regions import EAST, WEST, Region, pair, update_replica
 from harness.request_samples import key_schema
@@ -257,7 +258,7 @@ def test_an_operation_whose_output_can_never_work_fails(prepare):
 
 
 def test_no_report_goes_into_an_encrypted_folder(own_server, tmp_path):
-    client = own_server(data_dir=tmp_path / "data", args=["--encrypt-data", "on"]).client()
+    client = own_server(data_dir=tmp_path / "data", args=ENCRYPTED).client()
     put = BulkPut(client, tmp_path / "data/s3/files", tables.create(client), {"a": numbered(1)})
     assert "Reports are not encrypted" in put.start().ended()["FailureMessage"]
     put.output["OutputType"] = []

@@ -13,6 +13,7 @@ from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 from harness import tables
 from harness.access import Access, allow, audit_events, deny
+from harness.encryption import ENCRYPTED
 from harness.waiting import DEADLINE_S, wait_until
 
 ROWS = 24
@@ -34,7 +35,7 @@ def outcome(call, **arguments):
 @pytest.fixture
 def guarded(own_cluster):
     """Three nodes with --auth on that log each decision; `nodes`: the commands and clients of each."""
-    cluster = own_cluster(env=os.environ | {"STATOR_AUTH": "on", "STATOR_AUDIT": "all"})
+    cluster = own_cluster(args=ENCRYPTED, env=os.environ | {"STATOR_AUTH": "on", "STATOR_AUDIT": "all"})
     cluster.nodes = {}
     for number in cluster.numbers:
         server = types.SimpleNamespace(

@@ -15,6 +15,7 @@ import pytest
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
+from harness.encryption import ENCRYPTED, KEY_FILE, put_key_inside
 from harness.files import content, files_in
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY
@@ -116,8 +117,10 @@ def test_the_security_checklist_holds_through_restarts_and_a_kill(own_cluster, t
     stator("cluster", "certs", "--out", certs)
     token.write_text("the-token\n")
     cluster.stop()
+    for number in cluster.numbers:
+        (cluster.node_folder(number) / "master.key").rename(tmp_path / "master.key")
     stator(
-        *("cluster", "start", "--auth", "on", "--encrypt-data", "on", "--cluster-tls", "required", *where),
+        *("cluster", "start", "--auth", "on", "--encrypt-data", "on", "--master-key", "file:master.key", "--cluster-tls", "required", *where),
         *("--tls-cert", "certs/node.crt", "--tls-key", "certs/node.key", "--admin-token-file", "admin.token"),
         cwd=tmp_path,
     )
@@ -185,7 +188,7 @@ def forget_settings(cluster):
 
 
 def test_settings_of_an_earlier_launcher_are_recovered(own_cluster):
-    cluster = own_cluster(nodes=1, env=os.environ | {"STATOR_AUTH": "on", "STATOR_ENCRYPT_DATA": "on"})
+    cluster = own_cluster(nodes=1, env=os.environ | {"STATOR_AUTH": "on", "STATOR_ENCRYPT_DATA": "on", "STATOR_MASTER_KEY": str(KEY_FILE)})
     cluster.env = None
     forget_settings(cluster)
     cluster.kill(1)
@@ -194,7 +197,8 @@ def test_settings_of_an_earlier_launcher_are_recovered(own_cluster):
 
 
 def test_a_stopped_cluster_of_an_earlier_launcher_has_auth_if_it_has_keys(own_cluster):
-    cluster = own_cluster(nodes=1, args=["--encrypt-data", "on"])
+    cluster = own_cluster(nodes=1, args=ENCRYPTED)
+    put_key_inside(cluster.node_folder(1))
     cluster.args = []
     for has_keys in (False, True):
         if has_keys:

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 from harness import commands, tables
 from harness.cluster import Cluster
+from harness.encryption import ENCRYPTED, MASTER_KEY, put_key_inside
 from harness.files import content, files_in
 from harness.server import BINARY, Server
 from harness.waiting import wait_until
@@ -50,19 +51,18 @@ def refusal(folder, *args):
 
 def test_nothing_can_be_read_in_the_folder(start, tmp_path):
     folder = tmp_path / "data"
-    server = start(folder, "--encrypt-data", "on")
+    server = start(folder, *ENCRYPTED)
     client = server.client()
     tables.create(client, name=TABLE, StreamSpecification=STREAM)
     fill(client, TABLE)
     assert files_with_secret(folder) == []
     server.kill()
     assert files_with_secret(folder) == []
-    server = start(folder, "--encrypt-data", "on")
+    server = start(folder, *ENCRYPTED)
     assert server.client().scan(TableName=TABLE, Select="COUNT")["Count"] == 300
     assert server.stop() == 0
     assert files_with_secret(folder) == []
     key = folder / "master.key"
-    kept = key.read_text()
     key.write_text("0" * 64)
     before = {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
     assert "is sealed with master key" in refusal(folder)
@@ -70,8 +70,7 @@ def test_nothing_can_be_read_in_the_folder(start, tmp_path):
     assert "master.key is missing" in refusal(folder)
     del before[key]
     assert before == {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
-    key.write_text(kept)
-    assert start(folder).client().scan(TableName=TABLE, Select="COUNT")["Count"] == 300
+    assert start(folder, *MASTER_KEY).client().scan(TableName=TABLE, Select="COUNT")["Count"] == 300
 
 
 def test_a_clear_folder_is_encrypted_while_it_serves(start, tmp_path):
@@ -82,7 +81,7 @@ def test_a_clear_folder_is_encrypted_while_it_serves(start, tmp_path):
     fill(client, TABLE)
     assert server.stop() == 0
     assert files_with_secret(folder)
-    server = start(folder, "--encrypt-data", "on")
+    server = start(folder, *ENCRYPTED)
     wait_until(lambda: files_with_secret(folder) == [], "the folder is encrypted")
     assert server.client().scan(TableName=TABLE, Select="COUNT")["Count"] == 300
 
@@ -91,7 +90,7 @@ def test_only_an_explicit_off_decrypts(start, tmp_path):
     folder = tmp_path / "data"
 
     def writes_in_clear(*args):
-        server = start(folder, *args)
+        server = start(folder, *args, *MASTER_KEY)
         mark = os.urandom(16).hex()
         server.client().put_item(TableName=tables.create(server.client()), Item={"pk": {"S": mark}})
         found = any(mark.encode() in content(path) for path in files_in(folder))
@@ -105,16 +104,15 @@ def test_only_an_explicit_off_decrypts(start, tmp_path):
 
 
 def test_a_cluster_with_everything_on(tmp_path):
-    """TLS between the nodes, and encrypted folders. Keys and certificates are the launcher's."""
-    cluster = Cluster(tmp_path / "c", env={**os.environ, "STATOR_ENCRYPT_DATA": "on"})
+    """TLS between the nodes, and encrypted folders. The certificates are the launcher's."""
+    cluster = Cluster(tmp_path / "c", args=MASTER_KEY, env={**os.environ, "STATOR_ENCRYPT_DATA": "on"})
     try:
         cluster.start("--cluster-tls", "required")
         client = cluster.client()
         tables.create(client, name=TABLE)
         fill(client, TABLE, 50)
         assert files_with_secret(tmp_path) == []
-        keys = {path.read_text() for path in (tmp_path / "c").glob("node-*/master.key")}
-        assert len(keys) == 1, "what one node seals, the others open"
+        assert list((tmp_path / "c").rglob("master.key")) == []
     finally:
         cluster.run("purge", code=None)
 
@@ -125,15 +123,13 @@ def back_up(client):
     return arn
 
 
-def test_the_log_warns_of_a_clear_archive_in_an_encrypted_folder(start, tmp_path):
-    server = start(tmp_path / "data")
-    fill(server.client(), tables.create(server.client(), name=TABLE), 1)
-    back_up(server.client())
-    assert server.stop() == 0
-    assert "not encrypted" not in server.log_tail()
-    server = start(tmp_path / "data", "--encrypt-data", "on")
-    back_up(server.client())
-    assert "archive: it is not encrypted" in server.log_path.read_text()
+def with_key_inside(cluster):
+    """The cluster as version 0.2.0 encrypted it by default."""
+    cluster.stop()
+    put_key_inside(cluster.node_folder(1))
+    cluster.args = []
+    cluster.start("--reset", "master-key")
+    return cluster
 
 
 @pytest.mark.parametrize("hidden", ["reset", "unmounted"])
@@ -141,14 +137,7 @@ def test_a_purge_keeps_the_key_of_an_archive_that_it_cannot_see(
     own_cluster, tmp_path, hidden
 ):
     archive = tmp_path / "elsewhere"
-    cluster = own_cluster(
-        nodes=1,
-        args=[
-            "--encrypt-data",
-            "on",
-            *(["--archive", str(archive)] if hidden == "reset" else []),
-        ],
-    )
+    cluster = with_key_inside(own_cluster(nodes=1, args=[*ENCRYPTED, *(["--archive", str(archive)] if hidden == "reset" else [])]))
     fill(cluster.client(), tables.create(cluster.client(), name=TABLE), 1)
     back_up(cluster.client())
     cluster.run("stop")
@@ -171,7 +160,7 @@ def test_a_purge_keeps_the_key_of_an_archive_that_it_cannot_see(
 def test_a_purge_keeps_the_key_of_the_archive(own_cluster, tmp_path, elsewhere):
     archive = tmp_path / ("elsewhere" if elsewhere else "data/archive")
     env = os.environ | ({"STATOR_ARCHIVE": str(archive)} if elsewhere else {})
-    cluster = own_cluster(nodes=1, args=["--encrypt-data", "on"], env=env)
+    cluster = with_key_inside(own_cluster(nodes=1, args=ENCRYPTED, env=env))
     fill(cluster.client(), tables.create(cluster.client(), name=TABLE), 1)
     arn = back_up(cluster.client())
     assert f"{cluster.data_dir}/master.key" in cluster.run("purge").stderr

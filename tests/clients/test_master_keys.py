@@ -7,6 +7,7 @@ import types
 from botocore.exceptions import ClientError
 from harness import commands, raw_http, tables
 from harness.access import Access, audit_events
+from harness.encryption import MASTER_KEY, put_key_inside
 from harness.waiting import wait_until
 
 OLD, NEW = "11" * 32, "22" * 32
@@ -109,7 +110,12 @@ def access_to(cluster, number):
 
 
 def test_a_cluster_retires_its_key_despite_steps_out_of_order(own_cluster):
-    cluster = own_cluster(args=SECURED)
+    # Each node needs a file of its own, which only a cluster with the key in its folders has.
+    cluster = own_cluster(args=[*SECURED, *MASTER_KEY])
+    cluster.stop()
+    put_key_inside(*map(cluster.node_folder, cluster.numbers))
+    cluster.args = []
+    cluster.start("--reset", "master-key")
     nodes = [access_to(cluster, number) for number in cluster.numbers]
     sources = [cluster.node_folder(number) / "master.key" for number in cluster.numbers]
     first, old = nodes[0], sources[0].read_text().strip()

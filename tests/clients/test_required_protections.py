@@ -60,6 +60,7 @@ def test_a_node_with_less_serves_no_client(request, tmp_path):
 def test_a_single_process_with_less_does_not_start(own_server, tmp_path):
     files = make_secrets(tmp_path / "secrets", "1")
     full = {"auth": "on", "audit": "all", "encrypt-data": "on", "tls-cert": files / "node.crt", "tls-key": files / "node.key"}
+    full["master-key"] = files / "master.key"
 
     def serve(settings):
         """From a file, because a flag would give the protection up."""

@@ -11,6 +11,7 @@ import pytest
 from botocore.exceptions import ClientError
 from harness import raw_http, tables
 from harness.access import Access, allow, audit_events, table_arn
+from harness.encryption import ENCRYPTED, MASTER_KEY
 from harness.nodes import Nodes, Place
 from harness.owned import ended_after
 from harness.ports import free_ports
@@ -32,7 +33,6 @@ from harness.server import ServerDied
 from harness.waiting import DEADLINE_S, wait_until
 
 AUTH = ["--auth", "on"]
-ENCRYPTED = ["--encrypt-data", "on"]
 KEY = {"STATOR_MASTER_KEY": "env:KEY", "KEY": "5a" * 32}
 STRANGER = "UnrecognizedClientException"
 
@@ -60,7 +60,7 @@ def test_only_a_flag_weakens_a_single_process(own_server, tmp_path):
     (tmp_path / "off.toml").write_text('auth = "off"\n')
 
     def run(*args, **variables):
-        server = own_server(data_dir=data, args=args, env=os.environ | variables, watched=False)
+        server = own_server(data_dir=data, args=[*args, *MASTER_KEY], env=os.environ | variables, watched=False)
         assert server.stop() == 0
         return server.log_path.read_text()
 
@@ -141,7 +141,7 @@ def test_the_status_of_a_launchers_folder_names_a_weak_node_that_joined_by_hand(
 
 
 def test_a_node_that_is_rebuilt_stores_no_item_until_it_encrypts(started, tmp_path):
-    nodes = started(Nodes([Place(tmp_path / f"node-{number}", args=list(ENCRYPTED), environment=KEY) for number in (1, 2, 3)]))
+    nodes = started(Nodes([Place(tmp_path / f"node-{number}", args=["--encrypt-data", "on"], environment=KEY) for number in (1, 2, 3)]))
     place, client, secret = nodes.places[2], nodes.client(1), "a-text-that-no-disk-may-show"
     wait_until(lambda: "encrypt-data=on" in nodes.says(3)["required"], "encryption is required")
     table = tables.create(client)
@@ -188,7 +188,7 @@ def test_a_rolling_restart_switches_auth_on_and_off(own_cluster):
 
 def encrypt(region, level):
     region.stop()
-    region.args = [*region.args[: region.args.index("--encrypt-data")], "--encrypt-data", level]
+    region.args = [*region.args[: region.args.index("--encrypt-data")], "--encrypt-data", level, *MASTER_KEY]
     region.start()
 
 
@@ -304,7 +304,7 @@ def test_regions_switch_a_protection_on_one_after_the_other(started, tmp_path):
 
 
 def test_an_added_region_inherits_the_protections(started, tmp_path):
-    regions = started(LocalRegions(tmp_path / "data", [EAST], args=[*AUTH, "--audit", "all", "--encrypt-data", "on"]))
+    regions = started(LocalRegions(tmp_path / "data", [EAST], args=[*AUTH, "--audit", "all", *ENCRYPTED]))
     more = LocalRegions(tmp_path / "data", [EAST, WEST])
     regions.clusters |= more.clusters
     more.all.env = os.environ | {"STATOR_AUTH": "off", "STATOR_AUDIT": "off", "STATOR_TRIGGER_EXEC": "on"}

@@ -8,6 +8,7 @@ import pytest
 from botocore.exceptions import ClientError
 from harness import raw_http, tables
 from harness.access import allow
+from harness.encryption import ENCRYPTED
 from harness.owned import ended_after
 from harness.regions import (
     EAST,
@@ -231,7 +232,7 @@ def test_indexes_are_replicated_and_streams_are_regional(regions, clients):
 
 def test_items_of_the_greatest_size_are_backed_up_and_survive_a_restart_of_all_regions(request, tmp_path):
     with ended_after(request) as made:
-        regions = LocalRegions(tmp_path / "data", [EAST, WEST, SOUTH], args=["--encrypt-data", "on"])
+        regions = LocalRegions(tmp_path / "data", [EAST, WEST, SOUTH], args=ENCRYPTED)
         made.append(regions)
         regions.start()
         east, west = (regions.client(name, attempts=ATTEMPTS) for name in (EAST, WEST))

@@ -12,6 +12,7 @@ from botocore.exceptions import ClientError
 from harness import tables
 from harness.access import Access, allow
 from harness.archive_site import ARN, TABLE, Site, stator
+from harness.encryption import ENCRYPTED, MASTER_KEY
 from harness.files import content, files_in
 from harness.nodes import Place
 from harness.waiting import wait_until
@@ -316,7 +317,7 @@ def test_nodes_that_are_started_without_the_archive_serve(own_nodes, tmp_path):
 
 
 def test_an_encrypted_data_folder_has_an_encrypted_archive(own_server, tmp_path):
-    site = Site(own_server, tmp_path, args=["--encrypt-data", "on"])
+    site = Site(own_server, tmp_path, args=ENCRYPTED)
     tables.create(site.client, name=TABLE)
     site.put("private")
     site.recover()
@@ -327,8 +328,7 @@ def test_an_encrypted_data_folder_has_an_encrypted_archive(own_server, tmp_path)
     assert "--master-key" in stator("backup", "verify", site.archive, code=1).stderr
     locked = stator("restore", "--from", site.archive, "--table", TABLE, code=1).stderr
     assert "--master-key" in locked and "no table" not in locked
-    key = ["--master-key", f"file:{site.server.data_dir}/master.key"]
-    assert "private" in stator("restore", "--from", site.archive, "--table", TABLE, *key).stdout
+    assert "private" in stator("restore", "--from", site.archive, "--table", TABLE, *MASTER_KEY).stdout
 
     os.makedirs(site.server.data_dir / "s3/bucket")
     arn = site.client.export_table_to_point_in_time(TableArn=ARN + TABLE, S3Bucket="bucket")["ExportDescription"]["ExportArn"]

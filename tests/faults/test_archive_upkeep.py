@@ -15,6 +15,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from harness import raw_http, tables
 from harness.archive_site import TABLE, Site, SiteInBucket, stator
 from harness.commands import run
+from harness.encryption import KEY_FILE, MASTER_KEY
 from harness.faulty_store import FaultyStore
 from harness.file_damage import garble
 from harness.mock_aws import MockAws, error
@@ -190,9 +191,9 @@ def test_a_timeline_is_retired_although_recovery_goes_off_and_on_during_a_visit(
 @pytest.mark.parametrize("encrypted", ["off", "on"])
 def test_an_idle_table_costs_one_request_in_an_interval(own_server, object_store, tmp_path, monkeypatch, encrypted):
     bucket, requests = object_store.bucket(), []
-    for name, value in {**bucket.environment(), "STATOR_ENCRYPT_DATA": encrypted}.items():
+    for name, value in {**bucket.environment(), "STATOR_ENCRYPT_DATA": encrypted, "STATOR_MASTER_KEY": f"file:{KEY_FILE}"}.items():
         monkeypatch.setenv(name, value)
-    key = ["--master-key", f"file:{tmp_path}/data/master.key"] if encrypted == "on" else []
+    key = MASTER_KEY if encrypted == "on" else []
 
     def count(handler):
         if "tables" in handler.path:

@@ -13,6 +13,7 @@ import traceback
 import pytest
 from harness import repair
 from harness.damage_outcomes import EQUAL, in_a_cluster, in_a_single_process
+from harness.encryption import MASTER_KEY
 from harness.file_damage import Case, all_cases, fingerprint
 from harness.owned import ended_after
 from harness.request_timeout import short_request_timeout  # noqa: F401
@@ -68,7 +69,7 @@ def run_all(site, cases, outcome_of, progress):
 def test_a_single_process(filled, ending, long_run, progress):
     site, reference = filled(SingleSite, ending)
     before = fingerprint(site.folder)
-    assert repair.NOTHING_TO_REPAIR in repair.repair(site.folder).stdout
+    assert repair.NOTHING_TO_REPAIR in repair.repair(site.folder, *MASTER_KEY).stdout
     assert fingerprint(site.folder) == before
     cases = choose(site.folder, ending, long_run, SINGLE_SAMPLE)
     # Without these two, a test that saw errors everywhere, or whose Raft log could replace any file, would pass too.

@@ -8,6 +8,7 @@ import subprocess
 import pytest
 from botocore.exceptions import ClientError
 from harness import tables
+from harness.encryption import ENCRYPTED
 from harness.file_damage import flip, garble
 from harness.marked_items import MARK, WRITTEN, damage_items, garble_items
 from harness.owned import ended_after
@@ -183,7 +184,7 @@ def test_the_last_replica_does_not_depend_on_its_logs(own_regions):
 
 
 def test_the_last_replica_can_still_open_its_keys(own_regions):
-    east, west = own_regions(EAST, WEST, args=["--encrypt-data", "on"])
+    east, west = own_regions(EAST, WEST, args=ENCRYPTED)
     tables.create(east.client(), name=TABLE)
     fill(east)
     add_replica(east.client(), TABLE, WEST)

@@ -5,6 +5,7 @@ import shutil
 import pytest
 from harness import counted_writes
 from harness.cluster import wait_until_applied
+from harness.encryption import ENCRYPTED
 from harness.file_damage import garble, names
 from harness.repair import RECENT_CHANGES, STREAM_RECORDS, losses
 from harness.request_timeout import short_request_timeout  # noqa: F401
@@ -18,7 +19,7 @@ LATE_WRITES = 30
 @pytest.fixture
 def survivor(own_cluster):
     """A cluster whose last node was killed, and its table. The early writes were followed by a clean stop."""
-    cluster = own_cluster(args=["--encrypt-data", "on"])
+    cluster = own_cluster(args=ENCRYPTED)
     table = counted_writes.create(cluster.client(attempts=8), cluster.node(1)["port"], BODY_BYTES)
     counted_writes.count_exactly(cluster.node(SURVIVOR)["port"], table, 0, EARLY_WRITES)
     cluster.wait_until_whole()

@@ -11,6 +11,7 @@ import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
 from harness.access import wait_until_key_is_accepted
+from harness.encryption import ENCRYPTED
 from harness.owned import ended_after
 from harness.regions import (
     EAST,
@@ -29,7 +30,7 @@ from harness.workload import Workload
 RETENTION_S = 3
 KEYS = 200
 BATCH = 10
-SETTINGS = ["--auth", "on", "--encrypt-data", "on", "--stream-retention", str(RETENTION_S), "--partitions-per-table", "2"]
+SETTINGS = ["--auth", "on", *ENCRYPTED, "--stream-retention", str(RETENTION_S), "--partitions-per-table", "2"]
 INDEX = {
     "IndexName": "by-group",
     "KeySchema": [{"AttributeName": "group", "KeyType": "HASH"}],

@@ -16,6 +16,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from harness import files, tables
 from harness.access import wait_until_key_is_accepted
 from harness.cluster import FIRST_PORTS, partitions, wait_until_applied
+from harness.encryption import ENCRYPTED, MASTER_KEY
 from harness.nodes import Nodes, Place
 from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY, dynamodb_client
@@ -70,7 +71,7 @@ def wait_until_active(client, table):
 @pytest.mark.parametrize("ending", ["killed", "stopped"])
 def test_the_survivor_keeps_everything_and_the_cluster_grows_back(own_cluster, ending):
     """A node that was killed has its newest items, and the split, only in its log."""
-    cluster = own_cluster(args=["--encrypt-data", "on"])
+    cluster = own_cluster(args=ENCRYPTED)
     cluster.kill(1)  # so that node 3 has whatever is acknowledged
     client = cluster.client(3, attempts=8)
     table = tables.create(client, **BY_COLOUR, **STREAM)
@@ -101,7 +102,7 @@ def test_the_survivor_keeps_everything_and_the_cluster_grows_back(own_cluster, e
 
 
 def test_each_partition_comes_from_its_best_copy_and_lost_ones_are_named(own_cluster):
-    cluster = own_cluster(nodes=5, args=["--partitions-per-table", "5", "--encrypt-data", "on"])
+    cluster = own_cluster(nodes=5, args=["--partitions-per-table", "5", *ENCRYPTED])
     client = cluster.client(5, attempts=8)
     table = tables.create(client)
     tables.put_many(client, table, items(0, 100))
@@ -233,7 +234,7 @@ def test_the_check_of_transactions_does_without_a_damaged_part_of_a_log_that_is_
 
 
 def test_the_operator_decides_about_keys_that_may_have_been_revoked(own_cluster):
-    cluster = own_cluster(args=["--auth", "on", "--encrypt-data", "on"])
+    cluster = own_cluster(args=["--auth", "on", *ENCRYPTED])
 
     def key_command(*words):
         return subprocess.run([BINARY, "key", *words, "--data-dir", cluster.data_dir], capture_output=True, check=True).stdout
@@ -392,7 +393,7 @@ def test_nodes_that_were_started_by_hand(own_nodes, tmp_path):
 
 @pytest.mark.parametrize("started_by", ["serve", "launcher"])
 def test_a_single_process_grows_with_its_data(own_server, own_cluster, started_by):
-    cluster = own_cluster(nodes=1, args=["--encrypt-data", "on"], start=started_by == "launcher")
+    cluster = own_cluster(nodes=1, args=ENCRYPTED, start=started_by == "launcher")
     single = own_server(data_dir=cluster.data_dir, args=cluster.args) if started_by == "serve" else None
     client = dynamodb_client(single.endpoint) if single else cluster.client()
     table = tables.create(client, **BY_COLOUR)
@@ -400,10 +401,10 @@ def test_a_single_process_grows_with_its_data(own_server, own_cluster, started_b
     backup = client.create_backup(TableName=table, BackupName="before")["BackupDetails"]["BackupArn"]
     wait_until(lambda: available(client, backup), "the backup")
     if single:
-        assert "in use" in cluster.run("grow", code=1).stderr
+        assert "in use" in cluster.run("grow", *MASTER_KEY, code=1).stderr
         single.stop()
 
-    cluster.run("grow", "--port", random.choice(FIRST_PORTS))
+    cluster.run("grow", "--port", random.choice(FIRST_PORTS), *MASTER_KEY)
     cluster.size = 3
     cluster.wait_until_whole()
     cluster.kill(1)

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 from botocore.exceptions import ClientError
 from harness import tables
+from harness.encryption import ENCRYPTED
 from harness.owned import ended_after
 from harness.regions import EAST, WEST, LocalRegions, items_of
 from harness.server import BINARY
@@ -67,7 +68,7 @@ def assert_restored(regions, names):
 
 
 def test_restores_survive_killed_nodes_and_a_source_node_with_an_old_state(started):
-    regions, backup = started(3, "--encrypt-data", "on")
+    regions, backup = started(3, *ENCRYPTED)
     east, west = regions.clusters[EAST], regions.clusters[WEST]
     east.kill(3)
     east.leader_of(TABLE)

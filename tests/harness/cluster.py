@@ -210,7 +210,7 @@ def has_only_background_problems(status):
         return status.get("healthy", True)
     background = {"trigger_failing", "job_failing", "clock_astray", "disk_full", "storage_damaged", "vector_memory_low"}
     background |= {"node_crashing", "hot_key"}
-    kinds = {problem["kind"] for problem in status["problem_details"]}
+    kinds = {problem["kind"] for problem in status["problem_details"] if not problem["subject"].startswith("the master key of")}
     if "disk_full" in kinds:
         kinds.discard("fault_tolerance_low")  # A full disk does not count towards what the cluster can lose.
     return kinds <= background

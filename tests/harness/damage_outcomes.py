@@ -4,6 +4,7 @@ from botocore.exceptions import BotoCoreError
 
 from harness import repair
 from harness.commands import run
+from harness.encryption import MASTER_KEY
 from harness.file_damage import changed_files, error_lines, fingerprint, names
 from harness.site_checks import Checks, require
 from harness.site_data import PLAIN
@@ -12,7 +13,6 @@ from harness.waiting import wait_until
 EQUAL = "equal"
 DAMAGE_MARK = "stores/DAMAGED"
 NOT_JOINED = "has not joined a cluster yet"
-KEY_FILES = ("KEYS", "master.key")
 DEFINITIONS = "stores/0/items/"  # the stripe that has the metadata
 
 
@@ -48,10 +48,10 @@ def in_a_single_process(site, reference, case):
 
 def repair_and_compare(site, reference, case):
     before = fingerprint(site.folder)
-    done = repair.repair(site.folder, "--yes")
+    done = repair.repair(site.folder, "--yes", *MASTER_KEY)
     try:
         if done.returncode != 0:
-            keys_are_lost = str(case.file) in KEY_FILES and names(done.stdout, case.file)
+            keys_are_lost = str(case.file) == "KEYS" and names(done.stdout, case.file)
             definitions_are_lost = str(case.file).startswith(DEFINITIONS) and "definition" in done.stdout
             require(done.returncode == 1 and (keys_are_lost or definitions_are_lost), f"repair exits with {done.returncode}")
             require(fingerprint(site.folder) == before, "the refused repair has changed the folder")
@@ -149,7 +149,7 @@ def is_sound(nodes, victim):
 def compare_own_copy(site, victim, checks):
     """A node forwards the reads that it cannot answer, so only without the others does it show what it has."""
     site.stop()
-    done = run("cluster", "recover", "--from", site.nodes.places[victim - 1].folder, "--master-key", site.master_key, "--yes")
+    done = run("cluster", "recover", "--from", site.nodes.places[victim - 1].folder, *MASTER_KEY, "--yes")
     require(done.returncode == 0, f"the node's folder cannot be recovered: {done.stdout}")
     site.nodes.restart(victim)
     checks.compare_with_losses(repair.losses(""))

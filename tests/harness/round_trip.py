@@ -239,7 +239,7 @@ class RoundTrip:
             send = functools.partial(raw_http.call, target.port)
             self.restore_by_api(send, arn)
             self.export_and_import(send)
-            command = [BINARY, "restore", "--from", folder / "backup", "--all", "--endpoint", target.endpoint, *key]
+            command = [BINARY, "restore", "--from", folder / "backup", "--all", "--allow-unencrypted", "--endpoint", target.endpoint, *key]
             done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, env=env, check=False)
             assert done.returncode == 0, f"restore --all: {done.stdout}{done.stderr}"
             self.compare(send, self.name, "restore --all", settings_lost_by("kRestoreAll"))

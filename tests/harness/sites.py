@@ -4,6 +4,7 @@ import os
 import shutil
 
 from harness.commands import run
+from harness.encryption import ENCRYPTED
 from harness.nodes import Nodes, Place
 from harness.ports import free_ports
 from harness.regions import EAST, WEST, Region, client_of
@@ -11,7 +12,7 @@ from harness.server import ServerDied
 from harness.waiting import wait_until
 
 # With this memory, the large writes of site_data.py fill write buffers, so that table files are written before a kill too.
-SETTINGS = ["--encrypt-data", "on", "--scrub-rate", "1000", "--vector-graph-min", "10", "--memory", "256MB"]
+SETTINGS = [*ENCRYPTED, "--scrub-rate", "1000", "--vector-graph-min", "10", "--memory", "256MB"]
 # Seconds between writes to the archive. With RARELY, changes stay in the change log alone.
 OFTEN, RARELY = 1, 3600
 
@@ -23,7 +24,7 @@ class Site:
         self.root = folder / "running"
         self.saved = folder / "saved"
         self.root.mkdir()
-        self.peer = Region(WEST, data_dir=self.root / "peer", args=["--encrypt-data", "on"])
+        self.peer = Region(WEST, data_dir=self.root / "peer", args=ENCRYPTED)
 
     def save(self):
         shutil.copytree(self.root, self.saved)
@@ -93,15 +94,11 @@ class SingleSite(Site):
 
 
 class ClusterSite(Site):
-    """The master key and the archive are shared, so they are in no node's folder."""
+    """The archive is shared, so it is in no node's folder."""
 
     def __init__(self, folder):
         super().__init__(folder)
-        key = self.root / "master.key"
-        key.touch(0o600)
-        key.write_text(os.urandom(32).hex() + "\n")
-        self.master_key = f"file:{key}"
-        shared = [*SETTINGS, "--master-key", self.master_key, "--archive", str(self.root / "archive"), "--region", EAST]
+        shared = [*SETTINGS, "--archive", str(self.root / "archive"), "--region", EAST]
         self.nodes = Nodes([
             Place(self.root / f"node-{number}", folder / f"node-{number}.log", args=[*shared, "--region-addr", f"127.0.0.1:{port}"])
             for number, port in enumerate(free_ports(3), 1)
