@@ -111,8 +111,7 @@ monitoring::Problems failing_groups(const std::vector<GroupHealth>& groups, doub
     const std::string_view kind = group_kind(group.group);
     const std::string why = kind == "group" ? std::string() : why_group_fails(group, now);
     if (why.empty()) continue;
-    const std::string subject =
-        (kind == "trigger" ? "trigger " : "destination ") + shown_group(group.group) + " of table " + group.table;
+    const std::string subject = group_subject(group.table, group.group);
     problems.push_back(
         monitoring::make_problem(monitoring::ProblemKind::kTriggerFailing, subject, subject + " is failing: " + why));
   }
@@ -124,6 +123,10 @@ monitoring::Problems failing_groups(const std::vector<GroupHealth>& groups, doub
 std::string_view group_kind(const std::string& group) {
   if (is_kinesis_group(group)) return "kinesis";
   return shown_group(group) == group ? "group" : "trigger";
+}
+
+std::string group_subject(const std::string& table, const std::string& group) {
+  return (is_kinesis_group(group) ? "destination " : "trigger ") + shown_group(group) + " of table " + table;
 }
 
 struct GroupMetrics::Measurement {

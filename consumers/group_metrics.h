@@ -19,6 +19,8 @@ namespace stator::consumers {
 
 // "group", "trigger" or "kinesis". `group` is the name that its rows have.
 std::string_view group_kind(const std::string& group);
+// The subject of a trigger's or a Kinesis destination's problems.
+std::string group_subject(const std::string& table, const std::string& group);
 
 // The groups that are furthest behind have series, and up to kLossyGroupSeriesMax more that have lost records: a group that
 // drops its records is not behind.

@@ -282,12 +282,7 @@ std::string GroupTable::keyed(std::string_view row) const {
 std::string GroupTable::keyed(const ShardLease& lease) const { return keyed(row_in(lease.generation, lease.shard)); }
 
 GroupTable::Done GroupTable::open() {
-  std::string body = R"({"TableName":")";
-  body.append(kGroupsTable).append(R"(","BillingMode":"PAY_PER_REQUEST",)");
-  body.append(
-      R"("AttributeDefinitions":[{"AttributeName":"group","AttributeType":"S"},{"AttributeName":"row","AttributeType":"S"}],)");
-  body.append(R"("KeySchema":[{"AttributeName":"group","KeyType":"HASH"},{"AttributeName":"row","KeyType":"RANGE"}]})");
-  auto made = call("CreateTable", body);
+  auto made = call("CreateTable", api::create_groups_table_body());
   if (!made.ok() && made.error().type != "ResourceInUseException") return made;
   return {};
 }

@@ -8,6 +8,12 @@
 
 namespace stator::consumers {
 
+api::Adoption adoption_of(const net::AccessGuard* guard, const Subscription& subscription) {
+  if (guard == nullptr || !guard->required() || !subscription.author.empty()) return api::Adoption::kNone;
+  const auto tables = guard->tables();
+  return api::adoption_with_auth(subscription, tables ? api::find_requirements(*tables) : api::Requirements());
+}
+
 RequesterRights::RequesterRights(net::AccessGuard* guard, net::Dispatcher& node, Subscription subscription)
     : guard_(guard),
       node_(node),
@@ -39,8 +45,10 @@ access::Demands RequesterRights::demands(const api::TableView& tables) {
 
 std::optional<std::string> RequesterRights::refusal() {
   const auto tables = guard_ == nullptr ? nullptr : guard_->tables();
-  if (tables == nullptr && (guard_ == nullptr || subscription_.requester.empty())) return std::nullopt;
+  const bool awaits_adoption = adoption_of(guard_, subscription_) == api::Adoption::kRequired;
+  if (tables == nullptr && (guard_ == nullptr || (subscription_.requester.empty() && !awaits_adoption))) return std::nullopt;
   if (tables == nullptr) return "this node does not know the users yet";
+  if (awaits_adoption) return "it was defined before --auth on; `stator cluster status` says how to adopt it";
   const access::Demands needed = demands(*tables);
   for (const access::Demand& demand : needed) {
     const model::Table* table = access::table_of(*tables, demand);

@@ -1,11 +1,12 @@
-// RequesterRights: whether a trigger or a Kinesis destination may deliver: its table is not locked, and the user who made it
-// still could. While it may not, its group keeps its place. One thread.
+// RequesterRights: whether a trigger or a Kinesis destination may deliver: its table is not locked, it does not wait to
+// be adopted, and the user who made it still could. While it may not, its group keeps its place. One thread.
 #pragma once
 
 #include <optional>
 #include <string>
 
 #include "api/access/caller.h"
+#include "api/internal/adoption.h"
 #include "net/gateway/access_guard.h"
 #include "net/gateway/guarded_streams.h"
 
@@ -13,11 +14,14 @@ namespace stator::consumers {
 
 // What a group was made as.
 struct Subscription {
-  std::string requester;  // api/operations/shared/requester.h
+  std::string requester, author;  // api/operations/shared/requester.h
   std::string table;
   // Of a Kinesis destination, which belongs to one table. A trigger follows the name to later tables.
   std::string uuid = {}, kinesis_arn = {};
 };
+
+// On this node, whose `guard` may be null. While the node cannot tell, adoption is required.
+api::Adoption adoption_of(const net::AccessGuard* guard, const Subscription& subscription);
 
 class RequesterRights {
  public:

@@ -169,7 +169,8 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
     group->consumer.recipient.environment = services_.rules.environment;
     group->consumer.recipient.post = services_.rules.post;
     wanted[name] = {std::move(*group), start_seconds(trigger), "trigger " + trigger.name};
-    wanted[name].subscription = {trigger.requester, trigger.table};
+    wanted[name].subscription = {trigger.requester, trigger.author, trigger.table};
+    wanted[name].adoption_advice = api::trigger_adoption_advice(trigger.name);
     wanted[name].allowed = !why;
     wanted[name].is_current = [this, name = trigger.name, document](ClusterApi& client) {
       // Any read of group 0 waits until this node has all acknowledged changes, and this is the cheapest.
@@ -196,11 +197,12 @@ void TriggerRunner::add_destinations(std::map<std::string, Wanted>& wanted) {
       if (!services_.kinesis)
         refusals_.insert("the Kinesis destination of table " + of->table + " does not run here: set --kinesis-endpoint");
       GroupOptions group = kinesis_group(*of, one, services_.kinesis);
-      const std::string name = group.group + "/" + one.precision;
+      const std::string name = group.group + "/" + one.precision + "/" + one.author + "/" + one.requester;
       const std::string title = group.shown;
       wanted[name] = {std::move(group), static_cast<double>(one.enabled.micros) / 1e6, title,
                       [of = *of, one](ClusterApi& client) { return kinesis_streams(client, of, one); }};
-      wanted[name].subscription = {one.requester, of->table, of->uuid, one.stream};
+      wanted[name].subscription = {one.requester, one.author, of->table, of->uuid, one.stream};
+      if (!of->deleted) wanted[name].adoption_advice = api::destination_adoption_advice(of->table);
       wanted[name].allowed = services_.kinesis != nullptr;
     }
     if (!services_.leads()) continue;
@@ -212,11 +214,38 @@ void TriggerRunner::add_destinations(std::map<std::string, Wanted>& wanted) {
   }
 }
 
+void TriggerRunner::note_unadopted(const std::map<std::string, Wanted>& wanted) {
+  using monitoring::ProblemKind;
+  monitoring::Problems problems;
+  for (const auto& [name, one] : wanted) {
+    const api::Adoption adoption = adoption_of(services_.guard, one.subscription);
+    if (adoption == api::Adoption::kNone || one.adoption_advice.empty()) continue;
+    const ProblemKind kind = adoption == api::Adoption::kRequired ? ProblemKind::kTriggerFailing : ProblemKind::kWeakProtections;
+    const std::string subject = group_subject(one.group.table, one.group.group);
+    problems.push_back(monitoring::make_problem(kind, subject, subject + " " + api::adoption_state(adoption)));
+    problems.back().advice = one.adoption_advice;
+  }
+  const os::MutexLock lock(mutex_);
+  unadopted_ = std::move(problems);
+}
+
+monitoring::Problems TriggerRunner::problems() const {
+  monitoring::Problems failing = group_metrics_.problems();
+  const os::MutexLock lock(mutex_);
+  monitoring::Problems all = unadopted_;
+  // Of a paused group, the measurement knows only that nobody runs it.
+  for (monitoring::Problem& problem : failing) {
+    if (!has_problem(unadopted_, monitoring::ProblemKind::kTriggerFailing, problem.subject)) all.push_back(std::move(problem));
+  }
+  return all;
+}
+
 TriggerRunner::Status TriggerRunner::supervise() {
   std::map<std::string, Wanted> wanted;
   const std::set<std::string> logged = std::exchange(refusals_, {});
   add_triggers(wanted);
   add_destinations(wanted);
+  note_unadopted(wanted);
   for (const std::string& line : refusals_) {
     if (!logged.contains(line)) spdlog::warn("{}", line);
   }

@@ -27,6 +27,7 @@
 #include "monitoring/metrics.h"
 #include "net/gateway/access_guard.h"
 #include "net/gateway/dispatcher.h"
+#include "os/mutex.h"
 
 namespace stator::consumers {
 
@@ -60,8 +61,8 @@ class TriggerRunner {
   model::Result<void, std::string> measure();
   // Ends a call of the two above early, and all later ones. Any thread, at any time.
   void interrupt() { stop_.request_stop(); }
-  // Any thread. Empty unless this node measures.
-  monitoring::Problems problems() const { return group_metrics_.problems(); }
+  // Any thread. Failing groups are reported only by the node that measures.
+  monitoring::Problems problems() const;
   // While the node still serves. Events under way have `timeout` to end, then they are given up and come again at another node.
   void stop(std::chrono::milliseconds timeout);
 
@@ -80,10 +81,12 @@ class TriggerRunner {
     std::function<bool()> is_deleted = [] { return false; };  // as far as this node knows; any thread
     IdleMembers* idle_members = nullptr;
     std::shared_ptr<os::FairBudget> memory = nullptr;
+    std::string adoption_advice = {};  // empty: it cannot be adopted
   };
   class Running;
   void add_triggers(std::map<std::string, Wanted>& wanted);
   void add_destinations(std::map<std::string, Wanted>& wanted);
+  void note_unadopted(const std::map<std::string, Wanted>& wanted);
 
   const Services services_;
   const uint32_t process_;  // random
@@ -93,6 +96,8 @@ class TriggerRunner {
   std::map<std::string, std::unique_ptr<Running>> running_;
   std::set<std::string> refusals_;  // what does not run here, and why; each line is logged once
   GroupMetrics group_metrics_{services_.metrics};
+  mutable os::Mutex mutex_;
+  monitoring::Problems unadopted_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::consumers

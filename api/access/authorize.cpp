@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "api/access/group_demands.h"
 #include "api/access/policy/timestamps.h"
 #include "api/access/request_demands.h"
+#include "api/internal/groups_table.h"
 #include "api/operations/shared/resource_policy.h"
 #include "api/operations/shared/table_state.h"
 #include "api/operations/shared/tags.h"
@@ -163,6 +165,24 @@ api::Result<void> authorize_one(const Directory& directory, const api::TableView
       api::Error{api::ErrorCode::kAccessDenied, refusal_text(caller, demand.action, resource, decision), nullptr, 0});
 }
 
+// Only a refusal is audited: the request itself reads no stream.
+api::Result<void> authorize_groups(const Directory& directory, const api::TableView& tables, const Caller& caller,
+                                   const Demands& streams, std::string_view region, const CallerContext& general,
+                                   const OnDecision& told) {
+  const OnDecision on_refusal = [&](std::string_view action, std::string_view resource, const Decision& decision) {
+    if (told && !decision.allowed()) told(action, resource, decision);
+  };
+  for (const Demand& stream : streams) {
+    const DemandContext context(general, nullptr, stream, tables);
+    auto may = authorize_one(directory, tables, caller, stream, region, context, on_refusal);
+    if (may) continue;
+    api::Error error = std::move(may).error();
+    error.message.append(". A request on ").append(api::kGroupsTable).append(" needs that for each group that it can reach");
+    return api::Failure(std::move(error));
+  }
+  return {};
+}
+
 // Whoever puts a policy that keeps him from putting another one has to say that he means it.
 api::Result<void> check_lockout(const Caller& caller, const api::Request* request, const Demand& demand,
                                 const policy::Context& context, std::string_view region) {
@@ -212,6 +232,9 @@ api::Result<void> authorize(const Directory& directory, const api::TableView& ta
     const DemandContext context(general, request, demand, tables);
     if (auto may = authorize_one(directory, tables, caller, demand, circumstances.region, context, told); !may) return may;
     if (auto may = check_lockout(caller, request, demand, general, circumstances.region); !may) return may;
+    if (demand.table != api::kGroupsTable) continue;
+    const Demands streams = group_demands(tables, demand, request);
+    if (auto may = authorize_groups(directory, tables, caller, streams, circumstances.region, general, told); !may) return may;
   }
   return {};
 }

@@ -20,6 +20,7 @@ void requirements_fields(json::Fields& field, Requirements& requirements) {
   field.entries("regions", requirements.regions, "name", "protections");
   field("announced", requirements.announced);
   field("unconfirmed", requirements.unconfirmed);
+  field("pauses_anonymous", requirements.pauses_anonymous, json::kOmitEmpty);
 }
 
 void confirm_weakening(Requirements& stored, const ProtectionReport& report) {
@@ -78,7 +79,9 @@ Requirements apply_report(Requirements stored, const ProtectionReport& report) {
   stored.nodes[report.node] = report.protections;
   model::Protections common = report.protections;
   for (const uint64_t member : report.members) common.lower_to(stored.nodes[member]);
+  const bool had_auth = stored.required.is_strongest(model::Protection::kAuth);
   stored.required.raise_to(common);
+  if (!had_auth) stored.pauses_anonymous = stored.required.is_strongest(model::Protection::kAuth);
 
   std::erase_if(stored.nodes, [&](const auto& node) {
     return std::ranges::count(report.members, node.first) == 0 || model::Protections().below(node.second).empty();
@@ -103,6 +106,7 @@ std::optional<model::DocumentChange> replace_lost_requirements(const TableView& 
   if (tables.document(requirements_document()) != nullptr) return std::nullopt;
   Requirements assumed;
   assumed.required.set(model::Protection::kAuth, "on");
+  assumed.pauses_anonymous = true;
   return model::DocumentChange{requirements_document(), json::encode(assumed, requirements_fields)};
 }
 

@@ -30,6 +30,8 @@ struct Requirements {
   // The nodes that may still tell other regions that `announced` is required. If there are none, `announced` is empty.
   std::set<uint64_t> unconfirmed;
   model::Protections announced;
+  // Authentication was turned on by a release that pauses earlier triggers (adoption.h). Earlier releases ignore this.
+  bool pauses_anonymous = false;
   bool operator==(const Requirements&) const = default;
 };
 

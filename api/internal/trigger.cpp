@@ -65,6 +65,8 @@ void trigger_fields(json::Fields& field, Trigger& trigger) {
   field.as<int64_t>("CreatedMicroseconds", trigger.created_micros, json::kOmitEmpty);
   field("Region", trigger.region, json::kOmitEmpty);
   field(kRequesterMember, trigger.requester, json::kOmitEmpty);
+  field(kAuthorField, trigger.author, json::kOmitEmpty);
+  field("Adoption", trigger.adoption, json::kOmitEmpty);
 }
 
 }  // namespace

@@ -25,9 +25,14 @@ struct Trigger {
   uint64_t created_micros = 0;  // tells it from an earlier one of the name; 0: not made yet
   std::string requester;        // api/operations/shared/requester.h
   std::string region;           // of the request that created it, which its events name; empty: the default
+  std::string author = {};      // api/operations/shared/requester.h
+  std::string adoption = {};    // only in ListTriggers: kAdoptionRequired, kAdoptionAdvised or empty (adoption.h)
 
   bool operator==(const Trigger&) const = default;
 };
+
+inline constexpr char kAdoptionRequired[] = "REQUIRED";
+inline constexpr char kAdoptionAdvised[] = "ADVISED";
 
 inline constexpr size_t kTriggersMax = 100;  // in a cluster
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/internal/adoption.h"
 #include "api/internal/no_stream_message.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/table_state.h"
@@ -62,6 +63,7 @@ Result<std::shared_ptr<Request>> read_create_trigger(const json::Value& body) {
   auto request = std::make_shared<TriggerRequest>();
   request->trigger = read_trigger(body);
   request->trigger.created_micros = 0;
+  request->trigger.adoption.clear();
   request->table_name = request->trigger.table;
   if (request->trigger.webhook.empty() == request->trigger.command.empty())
     return validation_error("A trigger has either a Webhook or a Command");
@@ -138,13 +140,18 @@ Result<std::shared_ptr<Request>> read_list_triggers(const json::Value&) {
 
 Evaluation evaluate_list_triggers(const TableView& tables, const Request& request, model::Stamp) {
   const auto& shown = static_cast<const TriggerRequest&>(request).tables_with_targets;
+  const Requirements requirements = find_requirements(tables);
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("Triggers").begin_array();
   tables.list_documents(model::DocumentKind::kTrigger, {}, [&](const std::string&, const std::string& value) {
     auto trigger = decode_trigger(value);
-    if (trigger && shown && std::ranges::count(*shown, trigger->table) == 0) hide_targets(*trigger);
-    if (trigger) out.raw(shown_trigger(*trigger));
+    if (!trigger) return true;
+    if (shown && std::ranges::count(*shown, trigger->table) == 0) hide_targets(*trigger);
+    // Only a node with authentication restricts the targets.
+    const Adoption adoption = shown ? adoption_with_auth(*trigger, requirements) : Adoption::kNone;
+    if (adoption != Adoption::kNone) trigger->adoption = adoption == Adoption::kRequired ? kAdoptionRequired : kAdoptionAdvised;
+    out.raw(shown_trigger(*trigger));
     return true;
   });
   out.end_array().end_object();

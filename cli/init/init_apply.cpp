@@ -169,7 +169,7 @@ int apply_project(const InitCommand& command, const InitPlan& plan, const std::m
       .node_name = fmt::format("command-{:08x}", os::random<uint32_t>()),  // another command may be loading the same table
       .region = server->region,
       .index_timeout = std::chrono::hours(24),
-      .warns_of_trigger_updates = false};
+      .is_in_server = false};
   const auto applied = apply_init_plan(plan, target);
   for (const InitTable& planned : plan.tables) {
     const std::string& name = planned.definition.name;

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <memory>
 
 #include "api/imports/problem.h"
+#include "api/internal/adoption.h"
 #include "api/json_fields.h"
 #include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
@@ -31,7 +33,21 @@ void print(const std::vector<api::Trigger>& triggers, bool json) {
   std::fputs((json ? printable_json(text) + "]\n" : columns(rows)).c_str(), stdout);
 }
 
-int show_status(ServiceClient& client, const TriggerCommand& command, std::vector<api::Trigger> triggers) {
+// REQUIRES: ListTriggers has asked for its adoption.
+std::string adoption_text(const api::Trigger& trigger) {
+  const auto adoption = trigger.adoption == api::kAdoptionRequired ? api::Adoption::kRequired : api::Adoption::kAdvised;
+  return "the trigger " + trigger.name + " " + api::adoption_state(adoption) + ". " + api::trigger_adoption_advice(trigger.name);
+}
+
+// The list of groups also leaves out those that the user may not read.
+std::string why_unlisted(const Server& server, const api::Trigger& trigger) {
+  consumers::GroupTable rows(std::make_unique<ServiceClient>(server), trigger.table + "/" + consumers::group_name(trigger));
+  const auto group = rows.read();
+  if (!group.ok() && group.error().type == "AccessDeniedException") return group.error().message;
+  return "no node has started it; the nodes' logs say why";
+}
+
+int show_status(const Server& server, ServiceClient& client, const TriggerCommand& command, std::vector<api::Trigger> triggers) {
   const std::string& name = command.trigger.name;
   if (!name.empty()) std::erase_if(triggers, [&](const api::Trigger& one) { return one.name != name; });
   if (!name.empty() && triggers.empty()) return report_failure("there is no trigger " + name);
@@ -46,8 +62,10 @@ int show_status(ServiceClient& client, const TriggerCommand& command, std::vecto
     } else {
       health.table = one.table;
       health.group = consumers::group_name(one);
-      health.unreadable = "no node has started it; the nodes' logs say why";
+      health.unreadable = why_unlisted(server, one);
     }
+    if (one.adoption == api::kAdoptionRequired) health.unreadable = adoption_text(one);
+    if (one.adoption == api::kAdoptionAdvised) print_error("warning: " + adoption_text(one));
     // An earlier version may have accepted what this one refuses.
     if (const auto valid = consumers::group_of(one); !valid.ok())
       health.unreadable = valid.error() + "; correct it with `stator trigger update`";
@@ -76,10 +94,18 @@ std::optional<consumers::GroupRecord> rows_of_trigger(ServiceClient& client, con
   return group == groups->end() ? unstarted : *group;
 }
 
+// An update makes the caller the owner, so an adoption is one that changes nothing else.
 int update_named_trigger(ServiceClient& client, const TriggerCommand& command, std::vector<api::Trigger> triggers) {
   const std::string& name = command.trigger.name;
   const auto trigger = std::ranges::find(triggers, name, &api::Trigger::name);
   if (trigger == triggers.end()) return report_failure("there is no trigger " + name + "; `stator trigger list` shows them");
+  const bool adopts = command.verb == TriggerVerb::kAdopt;
+  // Without authentication, the update would take its author away.
+  if (adopts && trigger->adoption.empty()) {
+    if (command.json) return print_json(api::trigger_json(*trigger));
+    std::printf("trigger %s needs no adoption\n", name.c_str());
+    return 0;
+  }
   for (const auto& change : command.changes) change(*trigger);
   const auto updated = client.call("UpdateTrigger", api::trigger_json(*trigger));
   if (!updated.ok() && updated.error().type == "UnknownOperationException")
@@ -88,7 +114,7 @@ int update_named_trigger(ServiceClient& client, const TriggerCommand& command, s
   if (const auto warning = consumers::ignored_limit_warning(*trigger, *updated)) print_error("warning: " + *warning);
   if (const auto group = rows_of_trigger(client, *trigger)) warn_of_earlier_nodes(*group);
   if (command.json) return print_json(*updated);
-  std::printf("trigger %s updated; it continues at its position\n", name.c_str());
+  std::printf("trigger %s %s; it continues at its position\n", name.c_str(), adopts ? "adopted" : "updated");
   return 0;
 }
 
@@ -143,8 +169,9 @@ int run(const TriggerCommand& command) {
   if (command.verb == TriggerVerb::kDelete) return delete_named_trigger(client, command);
   auto triggers = consumers::list_triggers(client);
   if (!triggers.ok()) return report_failure(triggers.error().message);
-  if (command.verb == TriggerVerb::kUpdate) return update_named_trigger(client, command, std::move(*triggers));
-  if (command.verb == TriggerVerb::kStatus) return show_status(client, command, std::move(*triggers));
+  if (command.verb == TriggerVerb::kUpdate || command.verb == TriggerVerb::kAdopt)
+    return update_named_trigger(client, command, std::move(*triggers));
+  if (command.verb == TriggerVerb::kStatus) return show_status(*server, client, command, std::move(*triggers));
   print(*triggers, command.json);
   return 0;
 }

@@ -82,12 +82,14 @@ model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<st
   add_consumer_flags(*update, options, texts);
   update->add_flag("--no-filter")->description("Remove all filters")->excludes("--filter");
   update->add_option("--on-failure", trigger.on_failure, "POST dropped events to this URL; '' for none");
+  CLI::App* adopt = app.add_subcommand("adopt", "Become the owner of a trigger from before --auth on, which then continues");
+  adopt->add_option("name", trigger.name, "The trigger")->required();
   CLI::App* remove = app.add_subcommand("delete", "Delete a trigger");
   remove->add_option("name", trigger.name, "The trigger")->required();
   CLI::App* list = app.add_subcommand("list", "List the triggers");
   CLI::App* status = app.add_subcommand("status", "Show the lag and the last error of triggers");
   status->add_option("name", trigger.name, "The trigger [all]");
-  for (CLI::App* verb : {&app, create, update, remove, list, status}) {
+  for (CLI::App* verb : {&app, create, update, adopt, remove, list, status}) {
     verb->footer(
         "Examples:\n  stator trigger create Music --name search --webhook http://localhost:7000/changes\n"
         "  stator trigger update search --webhook http://localhost:7001/changes\n"
@@ -99,6 +101,7 @@ model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<st
   if (auto stopped = parse_options(app, arguments)) return model::Failure(std::move(*stopped));
   command.verb = create->parsed()   ? TriggerVerb::kCreate
                  : update->parsed() ? TriggerVerb::kUpdate
+                 : adopt->parsed()  ? TriggerVerb::kAdopt
                  : remove->parsed() ? TriggerVerb::kDelete
                  : status->parsed() ? TriggerVerb::kStatus
                                     : TriggerVerb::kList;

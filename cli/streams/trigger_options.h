@@ -14,7 +14,7 @@
 
 namespace stator::cli {
 
-enum class TriggerVerb : uint8_t { kCreate, kUpdate, kDelete, kList, kStatus };
+enum class TriggerVerb : uint8_t { kCreate, kUpdate, kAdopt, kDelete, kList, kStatus };
 
 struct TriggerCommand {
   TriggerVerb verb = TriggerVerb::kList;

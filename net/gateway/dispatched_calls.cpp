@@ -108,7 +108,7 @@ DispatchedCalls::DispatchedCalls(const GatewayOptions& options, Dispatcher& disp
 DispatchedCalls::~DispatchedCalls() = default;
 
 void DispatchedCalls::dispatch(Exchange exchange, const ServedOperation& served, api::RequestPtr request, CallContext&& context,
-                               std::chrono::steady_clock::time_point start) {
+                               std::chrono::steady_clock::time_point start, Dispatcher* filter) {
   auto call = std::make_shared<Call>();
   // Searches may wait for seconds, and must leave most of the memory to other requests.
   if (served.is_search) {
@@ -127,7 +127,8 @@ void DispatchedCalls::dispatch(Exchange exchange, const ServedOperation& served,
   call->exchange = std::move(exchange);
   workers_[call->worker]->calls.add(call);
   context.batch = workers_[call->worker]->batch.get();
-  dispatcher_.execute(std::move(request), std::move(context), Completion(*this, std::move(call)));
+  Dispatcher& next = filter != nullptr ? *filter : dispatcher_;
+  next.execute(std::move(request), std::move(context), Completion(*this, std::move(call)));
 }
 
 void DispatchedCalls::finish(const std::shared_ptr<Call>& call, Exchange exchange) {

@@ -18,8 +18,9 @@ class DispatchedCalls {
   DispatchedCalls(const GatewayOptions& options, Dispatcher& dispatcher, Responder& responder, GatewayMetrics& metrics);
   ~DispatchedCalls();
 
+  // `filter`, if given, passes the request on to the dispatcher.
   void dispatch(Exchange exchange, const ServedOperation& served, api::RequestPtr request, CallContext&& context,
-                std::chrono::steady_clock::time_point start);
+                std::chrono::steady_clock::time_point start, Dispatcher* filter);
   // Wakes the actors that have received requests from this thread.
   void flush(size_t worker);
   // Fails this thread's calls whose deadline and grace period have passed.

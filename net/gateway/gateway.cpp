@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "api/access/group_demands.h"
 #include "api/access/request_demands.h"
 #include "api/access/session.h"
 #include "api/json_edit.h"
@@ -18,6 +19,7 @@
 #include "net/gateway/gateway_access.h"
 #include "net/gateway/guarded_streams.h"
 #include "net/gateway/live_tail.h"
+#include "net/gateway/readable_groups.h"
 #include "net/gateway/region_gate.h"
 #include "net/gateway/request_kinds.h"
 #include "net/gateway/request_log.h"
@@ -227,6 +229,8 @@ void Gateway::handle_call(Exchange exchange) {
   if (auto unpacked = BodyParser::unpack_body(exchange); !unpacked)
     return responder_.error(std::move(exchange), &served, unpacked.error());
   auto request = parser_.parse(exchange, served);
+  if (request && !*caller && served.rule != nullptr && served.rule->resources.lasting)
+    request = with_requester(exchange, served, {});
   if (!request) return responder_.error(std::move(exchange), &served, request.error());
   if (!*caller) return execute(std::move(exchange), served, std::move(request).value(), start, nullptr);
   authorize_and_execute(std::move(exchange), served, *caller, std::move(request).value(), start, false);
@@ -244,14 +248,22 @@ void Gateway::authorize_and_execute(Exchange exchange, const ServedOperation& se
     });
   }
   if (served.rule->resources.lasting) {
-    api::json::prepend_member(api::kRequesterMember, access::encode_requester(access::Requester(*caller, circumstances)),
-                              exchange.request().body);
-    auto signed_for = parser_.parse(exchange, served);
+    auto signed_for = with_requester(exchange, served, access::encode_requester(access::Requester(*caller, circumstances)));
     if (!signed_for) return responder_.error(std::move(exchange), &served, signed_for.error());
     request = std::move(*signed_for);
   }
   request = options_.guard->restrict_answer(*caller, std::move(request), circumstances);
-  execute(std::move(exchange), served, std::move(request), start, std::move(*tables));
+  if (!access::lists_groups(*request)) return execute(std::move(exchange), served, std::move(request), start, std::move(*tables));
+  ReadableGroups filter(dispatcher_, *options_.guard, access::Requester(*caller, circumstances));
+  execute(std::move(exchange), served, std::move(request), start, std::move(*tables), &filter);
+}
+
+api::Result<api::RequestPtr> Gateway::with_requester(Exchange& exchange, const ServedOperation& served,
+                                                     std::string_view requester) {
+  std::string& body = exchange.request().body;
+  api::json::prepend_member(api::kRequesterMember, requester, body);
+  api::json::prepend_member(api::kAuthorField, requester.empty() ? std::string_view() : api::kUserAuthor, body);
+  return parser_.parse(exchange, served);
 }
 
 CallContext Gateway::context(Exchange& exchange, steady_clock::time_point start) {
@@ -277,7 +289,7 @@ CallContext Gateway::context(Exchange& exchange, steady_clock::time_point start)
 }
 
 void Gateway::execute(Exchange exchange, const ServedOperation& served, api::RequestPtr request, steady_clock::time_point start,
-                      AccessGuard::TablesPtr authorized_tables) {
+                      AccessGuard::TablesPtr authorized_tables, Dispatcher* filter) {
   if (served.operation->kind() == api::OperationKind::kStatic) {
     const auto answer = static_cast<const api::StaticOperation&>(*served.operation).answer(*request);
     if (!answer) return responder_.error(std::move(exchange), &served, answer.error(), request.get());
@@ -305,7 +317,7 @@ void Gateway::execute(Exchange exchange, const ServedOperation& served, api::Req
     free_body(body);
   }
   if (!keeps_body) body.clear();  // a small one stays charged, and its memory serves the next request
-  calls_.dispatch(std::move(exchange), served, std::move(request), std::move(context), start);
+  calls_.dispatch(std::move(exchange), served, std::move(request), std::move(context), start, filter);
 }
 
 // Restores from another region (api/regions/restore_grant.h). The target region authorizes the client's request and sends it to

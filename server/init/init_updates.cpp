@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/operations/shared/requester.h"
 #include "api/validation.h"
 #include "consumers/trigger_list.h"
 #include "consumers/trigger_rules.h"
@@ -21,6 +22,11 @@ bool is_step_still_needed(client::ClusterApi& api, const TableDefinition& table,
 const TableDefinition* planned_table_of(const InitPlan& plan, const api::Trigger& trigger) {
   const auto found = std::ranges::find(plan.tables, trigger.table, [](const InitTable& one) { return one.definition.name; });
   return found == plan.tables.end() ? nullptr : &found->definition;
+}
+
+// The operator's triggers need no adoption. But an update keeps the address for failures, which a stranger may have chosen.
+bool is_defined_by_init(const api::Trigger& trigger, const InitTarget& target) {
+  return target.is_in_server && trigger.author.empty() && trigger.on_failure.empty();
 }
 
 auto trigger_failure(const api::Trigger& trigger, const std::string& why) {
@@ -54,6 +60,8 @@ api::Trigger updated_trigger(api::Trigger planned, const api::Trigger& stored) {
   planned.created_micros = stored.created_micros;
   planned.start_ms = stored.start_ms;
   planned.region = stored.region;
+  planned.author = stored.author;
+  planned.adoption = stored.adoption;
   // Templates do not give these two, so the user has chosen them.
   planned.timeout_s = stored.timeout_s;
   planned.on_failure = stored.on_failure;
@@ -67,10 +75,10 @@ model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const 
   for (api::Trigger trigger : triggers) {
     const auto stored = std::ranges::find(*existing, trigger.name, &api::Trigger::name);
     const bool is_new = stored == existing->end();
-    if (!is_new) {
-      trigger = updated_trigger(std::move(trigger), *stored);
-      if (trigger == *stored) continue;
-    }
+    if (!is_new) trigger = updated_trigger(std::move(trigger), *stored);
+    const bool keeps_settings = !is_new && trigger == *stored;
+    if (is_defined_by_init(trigger, target)) trigger.author = api::kInitAuthor;
+    if (!is_new && trigger == *stored) continue;
     const auto store = [&] { return api.call(is_new ? "CreateTrigger" : "UpdateTrigger", api::trigger_json(trigger)); };
     auto done = store();
     // A limit is refused until an upgrade is finalized, which must not keep an upgraded node from starting.
@@ -80,11 +88,14 @@ model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const 
       done = store();
     }
     if (!done && done.error().type == "ResourceInUseException") continue;
+    if (!done && keeps_settings) target.observer.warn(trigger.table, "the trigger may need adoption: " + done.error().message);
+    if (keeps_settings) continue;
     if (!done) return trigger_failure(trigger, done.error().message);
     if (const auto warning = consumers::ignored_limit_warning(trigger, *done)) target.observer.warn(trigger.table, *warning);
     if (const auto warning = is_new ? consumers::await_trigger_start(api, *done, target.stop) : std::nullopt)
       target.observer.warn(trigger.table, *warning);
-    if (is_new || !target.warns_of_trigger_updates) {
+    // Whoever restarts a node does not expect an update.
+    if (is_new || !target.is_in_server) {
       target.observer.changed(trigger.table, (is_new ? "created the trigger " : "updated the trigger ") + trigger.name);
     } else {
       target.observer.warn(trigger.table, "changed the trigger " + trigger.name +

@@ -37,7 +37,7 @@ struct InitTarget {
   std::stop_token stop = {};
   std::string region = "us-east-1";
   std::chrono::seconds index_timeout{60};                            // how long the build of a new index is waited for
-  bool warns_of_trigger_updates = true;                              // whoever restarts a node does not expect them
+  bool is_in_server = true;                                          // false for `stator init`
   std::set<std::string> kept = {};                                   // tables that are neither deleted nor initialized
   std::function<SeedTaker(const InitTable&)> before_load = nullptr;  // called from several threads
 };

@@ -23,6 +23,7 @@ void kinesis_destination_fields(json::Fields& field, KinesisDestination& destina
   field("Problem", destination.problem, json::kOmitEmpty);
   field("Enabled", destination.enabled, json::kOmitEmpty);
   field(kRequesterMember, destination.requester, json::kOmitEmpty);
+  field(kAuthorField, destination.author, json::kOmitEmpty);
 }
 
 void kinesis_fields(json::Fields& field, KinesisDestinations& destinations) {

@@ -28,7 +28,8 @@ struct KinesisDestination {
   std::string precision;       // of times in records; empty: never set, which is kMillisecondPrecision
   std::string problem;         // kEnableFailed: why
   model::Stamp enabled;        // tells it from an earlier time that the stream was a destination
-  std::string requester = {};  // requester.h
+  std::string requester = {};  // requester.h, as is the next
+  std::string author = {};
   // A table has at most one of these.
   bool live() const { return status != KinesisStatus::kDisabled && status != KinesisStatus::kEnableFailed; }
   bool gets_changes() const { return status == KinesisStatus::kActive || status == KinesisStatus::kUpdating; }

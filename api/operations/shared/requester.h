@@ -14,7 +14,13 @@ namespace stator::api {
 // In request bodies and in stored documents.
 inline constexpr std::string_view kRequesterMember = "Stator-Requester";
 
-// Empty where authentication was off: then the operator is the requester.
+// Triggers and Kinesis destinations also store who defined them last: a user, or the server's own --init. It is empty if that was
+// a client without authentication, or an earlier release. Earlier releases ignore the field.
+inline constexpr std::string_view kAuthorField = "Stator-Author";
+inline constexpr std::string_view kUserAuthor = "user";
+inline constexpr std::string_view kInitAuthor = "init";
+
+// Empty where authentication was off.
 inline std::string read_requester(const json::Value& object) { return json::text_field(object, kRequesterMember).value_or(""); }
 
 }  // namespace stator::api

@@ -32,7 +32,8 @@ inline constexpr Shape kKinesisInput = structure_of("KinesisStreamingDestination
 struct KinesisRequest : Request {
   std::string stream;
   std::string precision;  // empty: none is asked for
-  std::string requester;  // api/operations/shared/requester.h
+  std::string requester;  // api/operations/shared/requester.h, as is the next
+  std::string author;
 };
 // `configuration`: the member that has the precision.
 Result<std::shared_ptr<KinesisRequest>> read_kinesis_request(const json::Value& body, std::string_view configuration);

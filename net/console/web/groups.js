@@ -68,9 +68,10 @@ async function readGroups() {
 /** @param {Group} found @param {() => void} changed */
 function groupCells(found, changed) {
   const { table, group, kind, rows, seconds, records, unreadable } = found;
+  const unknown = unreadable || !found.stored; // a Scan leaves out the groups of streams that the user may not read
   const start = rowOf(found, "start");
   const members = rows.filter(({ row }) => row?.S?.startsWith("member/")).length;
-  const counter = (/** @type {string} */ name) => count(unreadable ? null : Number(start?.[name]?.N ?? 0));
+  const counter = (/** @type {string} */ name) => count(unknown ? null : Number(start?.[name]?.N ?? 0));
   const age = now() / 1000 - Number(start?.problemAt?.N ?? 0);
   const problem =
     start?.problem?.S && h("span", { class: "message" }, h("bdi", {}, start.problem.S), muted(` ${duration(age)} ago`));
@@ -79,12 +80,12 @@ function groupCells(found, changed) {
     h("bdi", {}, group),
     badge("plain", kind),
     h("a", { href: href("streams", table) }, table),
-    count(unreadable ? null : members),
+    count(unknown ? null : members),
     count(records),
     (seconds ?? 0) > LATE_SECONDS ? badge("warn", duration(seconds)) : duration(seconds),
     counter("failures"),
     counter("givenUp"),
-    problem || muted(unreadable ? `needs Scan on ${GROUPS_TABLE}` : "none"),
+    problem || muted(unreadable ? `needs Scan on ${GROUPS_TABLE}` : unknown ? "unknown" : "none"),
   ];
 }
 
