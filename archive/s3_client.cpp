@@ -7,6 +7,8 @@
 #include "api/percent_encoding.h"
 #include "archive/xml_texts.h"
 #include "model/backoff.h"
+#include "model/outside_text.h"
+#include "monitoring/log.h"
 #include "net/client/request_signer.h"
 #include "os/random.h"
 
@@ -23,6 +25,7 @@ constexpr milliseconds kS3RetryTimeout{30'000};  // no attempt begins after that
 
 constexpr int kSuccess = 200, kNoSuccess = 300, kBadRequest = 400;
 constexpr size_t kRedirectedBucketsMax = 1'000;
+constexpr size_t kLoggedS3ReplyBytesMax = 1'024;
 
 Failed failed(storage::ErrorCode code, std::string what, bool may_pass = false) {
   return Failed(S3Error{{}, storage::Error{code, std::move(what), {}}, may_pass});
@@ -149,8 +152,10 @@ model::Result<net::HttpReply, S3Error> S3Client::attempt(const S3Request& reques
     remember(request.bucket, route);
     reply = send(request, route);
   }
-  if (reply && (reply->status < kSuccess || reply->status >= kNoSuccess)) return Failed(read_s3_error(request.operation, *reply));
-  return reply;
+  if (!reply || (reply->status >= kSuccess && reply->status < kNoSuccess)) return reply;
+  spdlog::debug("the object store failed {} status={}: {}", request.operation, reply->status,
+                model::confidential(std::string_view(reply->body).substr(0, kLoggedS3ReplyBytesMax)));
+  return Failed(read_s3_error(request.operation, *reply));
 }
 
 model::Result<net::HttpReply, S3Error> S3Client::call(const S3Request& request) {

@@ -5,13 +5,13 @@
 #include <array>
 
 #include "archive/xml_texts.h"
+#include "model/outside_text.h"
+#include "model/region.h"
 
 namespace stator::archive {
 namespace {
 
 using storage::ErrorCode;
-
-constexpr size_t kMessageBytesMax = 300;  // of what the service says
 
 // Of Alibaba OSS, Tencent COS and Volcengine TOS.
 constexpr std::array<std::string_view, 4> kPathStyleRefusals{"SecondLevelDomainForbidden", "PathStyleDomainForbidden",
@@ -58,13 +58,6 @@ const std::array kRemedies{
     Remedy{{"EntityTooLarge"}, "the object is too large for the store", ErrorCode::kRejected},
 };
 
-// In one line, and not endless.
-std::string plain(std::string text) {
-  text.resize(std::min(text.size(), kMessageBytesMax));
-  std::ranges::replace_if(text, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
-  return text;
-}
-
 }  // namespace
 
 bool asks_for_virtual_host(const S3Error& error) {
@@ -79,16 +72,17 @@ S3Error read_s3_error(std::string_view operation, const net::HttpReply& reply) {
   if (out.code.empty() && reply.status == kPreconditionFailed) out.code = "PreconditionFailed";
   if (out.code.empty() && reply.status == kRangeNotSatisfiable) out.code = "InvalidRange";
   storage::Error& error = out.error;
+  // The store's message may repeat a key or a signed request, and this error is stored and returned to clients.
+  const std::string type = model::error_type(out.code);
   error.what = "The object store failed " + std::string(operation) + ": " +
-               (out.code.empty() ? "status " + std::to_string(reply.status) : plain(out.code));
-  if (const std::string message = plain(xml_text(reply.body, "Message")); !message.empty()) error.what += ", " + message;
+               (type.empty() ? "status " + std::to_string(reply.status) : type);
   const auto remedy = std::ranges::find_if(kRemedies, [&](const Remedy& one) {
     return !out.code.empty() && std::ranges::find(one.codes, out.code) != one.codes.end();
   });
   if (remedy != kRemedies.end()) {
     error.code = remedy->code;
     if (!remedy->text.empty()) error.what.append("; ").append(remedy->text);
-    if (const std::string region = plain(xml_text(reply.body, "Region")); !region.empty()) error.what += ", " + region;
+    if (const std::string region = xml_text(reply.body, "Region"); model::is_region_name(region)) error.what += ", " + region;
   } else if (reply.status == kInsufficientStorage) {
     error.code = ErrorCode::kNoSpace;
     error.what += "; make room in the store";

@@ -9,6 +9,7 @@
 #include "api/json.h"
 #include "model/assert.h"
 #include "model/checksum.h"
+#include "model/outside_text.h"
 #include "model/stream.h"
 
 namespace stator::consumers {
@@ -38,7 +39,7 @@ std::string dropped_batch_json(const DroppedBatch& batch, double now_seconds) {
   const api::Arn stream = api::parse_arn(batch.stream_arn).value_or(api::Arn{});
   std::string line;
   api::json::Writer out(line);
-  out.begin_object().key("condition").string(cause.problem);
+  out.begin_object().key("condition").string(model::unmarked(cause.problem));  // its reader gets the records too
   out.key("requestContext").begin_object().key("requestId").string(report_id(batch));
   out.key("functionArn").string(fmt::format("arn:aws:lambda:{}:{}:function:{}", stream.region, stream.account, batch.consumer));
   out.key("condition").string(cause.too_old ? "RecordAgeExceeded" : "RetryAttemptsExhausted");

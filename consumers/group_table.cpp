@@ -9,6 +9,7 @@
 #include "api/json_fields.h"
 #include "api/operations/shared/stream_request.h"
 #include "client/pager.h"
+#include "model/outside_text.h"
 #include "model/text.h"
 #include "model/utf8_prefix.h"
 #include "os/random.h"
@@ -458,7 +459,8 @@ std::string GroupTable::report_body(const std::string& problem, ProblemCounts co
   std::string body = keyed(kStartRow);
   body.append(R"~(,"UpdateExpression":"SET problem = :p, problemAt = :t ADD failures :f, givenUp :g, gaps :l",)~");
   body.append(R"~("ConditionExpression":"attribute_exists(#t)","ExpressionAttributeNames":{"#t":"time"},)~");
-  body.append(R"("ExpressionAttributeValues":{":p":)").append(text_value(model::utf8_prefix(problem, kProblemBytesMax)));
+  body.append(R"("ExpressionAttributeValues":{":p":)")
+      .append(text_value(model::utf8_prefix(model::without_details(problem), kProblemBytesMax)));
   body.append(R"(,":t":)").append(number_value(static_cast<uint64_t>(os::system_clock_seconds())));
   body.append(R"(,":f":)").append(number_value(counts.failures)).append(R"(,":g":)").append(number_value(counts.given_up));
   body.append(R"(,":l":)").append(number_value(counts.gaps));

@@ -7,6 +7,7 @@
 
 #include "api/json_fields.h"
 #include "api/service_error.h"
+#include "model/outside_text.h"
 #include "net/client/kept_connections.h"
 #include "net/client/request_signer.h"
 #include "os/retry.h"
@@ -42,7 +43,7 @@ std::string body_of(const KinesisTarget& target, const std::vector<KinesisRecord
 }
 
 std::string told(const std::string& type, const std::string& message) {
-  return "Kinesis refuses records: " + type + (message.empty() ? "" : ": " + message);
+  return "Kinesis refuses records: " + model::outside_error(type, message, "an unknown error");
 }
 
 // Marks what the answer says was taken. Returns why something was not; empty: all was.

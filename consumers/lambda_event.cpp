@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/json_fields.h"
+#include "model/outside_text.h"
 #include "model/text.h"
 
 namespace stator::consumers {
@@ -64,14 +65,16 @@ std::optional<std::string> webhook_failure(const net::HttpReply& reply) {
   const auto message = body.ok() ? api::json::text_field(*body, "errorMessage") : std::nullopt;
   // The Invoke API sets the header. The runtime interface emulator does not: it answers with status 200 and the runtime's error,
   // or with a line of text after a timeout.
-  if (type && message) return as_one_line(*type + ": " + *message);
-  if (reply.header("x-amz-function-error")) return as_one_line("the function failed" + (message ? ": " + *message : ""));
+  const auto function_error = [&] {
+    return model::outside_error(as_one_line(type.value_or("")), as_one_line(message.value_or("")), "the function failed");
+  };
+  if ((type && message) || reply.header("x-amz-function-error")) return function_error();
   if (reply.status < 200 || reply.status >= 300) return "the webhook answers with status " + std::to_string(reply.status);
   constexpr std::string_view kTimedOut = "Task timed out after ";
   if (without_blanks(reply.body).starts_with(kTimedOut) || (message && message->find(kTimedOut) != std::string::npos))
     return "the function timed out";
   // Some runtimes leave out the type of an error, or its message.
-  if ((type || message) && api::json::member(*body, "stackTrace")) return as_one_line(type.value_or(message.value_or("")));
+  if ((type || message) && api::json::member(*body, "stackTrace")) return function_error();
   return std::nullopt;
 }
 

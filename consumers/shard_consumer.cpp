@@ -8,6 +8,7 @@
 #include "consumers/lambda_event.h"
 #include "consumers/nested_object.h"
 #include "model/backoff.h"
+#include "model/outside_text.h"
 #include "os/durable_file.h"
 #include "os/random.h"
 #include "os/retry.h"
@@ -226,7 +227,7 @@ Delivery ShardConsumer::send(const Records& records) {
               services_.member.abort);
   // Not through the filter of warnings, where it would crowd out the group's own.
   if (delivery.errors.ends_with('\n')) delivery.errors.pop_back();
-  if (!delivery.errors.empty()) services_.member.warn("the command's stderr: " + delivery.errors);
+  if (!delivery.errors.empty()) services_.member.warn("the command's stderr: " + model::confidential(delivery.errors));
   if (!delivery.taken) return delivery;
   if (!options.reports_failures) {
     if (command && services_.member.print) services_.member.print(delivery.said);

@@ -9,6 +9,7 @@
 #include "api/validation.h"
 #include "consumers/event_pattern.h"
 #include "consumers/kinesis_group.h"
+#include "model/outside_text.h"
 #include "model/text.h"
 
 namespace stator::consumers {
@@ -42,7 +43,7 @@ model::Result<api::Trigger, std::string> read_stored_trigger(std::string_view do
   if (!body.ok()) return model::Failure(std::string("it is not a JSON object"));
   const std::string name = api::json::text_field(*body, "TriggerName").value_or("(no name)");
   if (const auto valid = api::validate(api::kTriggerShape, *body); !valid.ok())
-    return model::Failure(name + ": " + valid.error().message);
+    return model::Failure(name + ": " + model::confidential(valid.error().message));
   if (!api::json::number_field(*body, "CreatedMicroseconds")) return model::Failure(name + ": it has no time of creation");
   return api::read_trigger(*body);
 }
@@ -104,7 +105,8 @@ std::optional<std::string> refusal(const TriggerRules& rules, const GroupOptions
     return "This node runs no commands for triggers: start it with --trigger-exec on, or use a webhook";
   for (const net::HttpEndpoint* to : {&options.recipient.webhook, &options.failures_webhook}) {
     if (!to->host.empty() && !is_allowed(rules, *to))
-      return "This node's triggers may not call " + to->host + ": allow it with --trigger-hosts";
+      return std::string("This node's triggers may not call the host of the ") +  // its name can be a secret
+             (to == &options.failures_webhook ? "destination of failures" : "webhook") + ": allow it with --trigger-hosts";
   }
   return std::nullopt;
 }

@@ -8,6 +8,7 @@
 #include "api/operations/shared/stream_request.h"
 #include "consumers/group_streams.h"
 #include "consumers/trigger_rules.h"
+#include "model/outside_text.h"
 #include "os/retry.h"
 
 namespace stator::consumers {
@@ -50,7 +51,7 @@ model::Result<void, std::string> await_shard_clocks(ClusterApi& client, const ap
 
 std::optional<std::string> await_trigger_start(ClusterApi& client, const std::string& created, const std::stop_token& stop) {
   const auto trigger = read_stored_trigger(created);
-  if (!trigger) return "the response cannot be read: " + trigger.error();
+  if (!trigger) return "the response cannot be read: " + model::unmarked(trigger.error());
   const auto passed = await_shard_clocks(client, *trigger, stop);
   if (passed) return std::nullopt;
   return "not all partitions have confirmed that the trigger " + trigger->name + " receives their next writes: " + passed.error();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "model/assert.h"
+#include "model/outside_text.h"
 #include "model/text.h"
 #include "monitoring/families.h"
 
@@ -127,7 +128,7 @@ Problem make_problem(ProblemKind kind, std::string subject, std::string text) {
   return {.kind = std::string(row.name),
           .severity = std::string(row.severity),
           .subject = std::move(subject),
-          .text = std::move(text),
+          .text = model::redacted(text),
           .advice = std::string(row.advice),
           .runbook = std::move(anchor),
           .blocks_restarts = row.blocks_restarts};

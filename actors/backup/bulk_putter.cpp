@@ -17,6 +17,7 @@
 #include "archive/bulk_input.h"
 #include "archive/bulk_output.h"
 #include "cluster/metadata/state_view.h"
+#include "model/outside_text.h"
 #include "os/random.h"
 
 namespace stator::actors {
@@ -385,7 +386,8 @@ ArchiveResult<void> BulkPutter::finish() {
   progress_.phase = api::BulkPhase::kEnded;
   if (auto stepped = take_step(); !stepped) return stepped;
   if (failed()) {
-    spdlog::warn("archive: bulk put {} into table {} ended early: {}", record_.id, record_.table, progress_.failure_message);
+    spdlog::warn("archive: bulk put {} into table {} ended early: {}: {}", record_.id, record_.table, progress_.failure_code,
+                 model::confidential(progress_.failure_message));
   } else {
     spdlog::info("archive: bulk put {} into table {} is complete items={} errors={}", record_.id, record_.table,
                  progress_.processed, progress_.failed);

@@ -17,6 +17,7 @@
 #include "api/operations/shared/load_state.h"
 #include "archive/import_file.h"
 #include "archive/object_input.h"
+#include "model/outside_text.h"
 
 namespace stator::actors {
 namespace {
@@ -128,7 +129,8 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
       return added;
     }
   }
-  for (const std::string& note : (*items)->summary().notes) spdlog::info("archive: import {}: {}", record_.id, note);
+  for (const std::string& note : (*items)->summary().notes)
+    spdlog::info("archive: import {}: {}", record_.id, model::confidential(note));
   return {};
 }
 
@@ -207,7 +209,8 @@ ArchiveResult<void> TableImporter::run(const std::function<bool()>& has_archive)
   if (outcome.failure_code.empty()) {
     spdlog::info("archive: table {} was imported import={} items={}", table_.name, record_.id, outcome.imported);
   } else {
-    spdlog::warn("archive: import {} of table {} failed: {}", record_.id, table_.name, outcome.failure_message);
+    spdlog::warn("archive: import {} of table {} failed: {}: {}", record_.id, table_.name, outcome.failure_code,
+                 model::confidential(outcome.failure_message));
   }
   api::ArchiveNews news{api::ArchiveStep::kImportEnded, record_.id};
   news.source = api::encode_import_outcome(outcome);

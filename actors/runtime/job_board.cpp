@@ -7,6 +7,7 @@
 
 #include "api/imports/encoding.h"
 #include "api/json.h"
+#include "model/outside_text.h"
 
 namespace stator::actors {
 namespace {
@@ -182,7 +183,7 @@ void JobBoard::record_step(const std::string& name, const std::optional<std::str
   ++kind.failures;
   if (job.consecutive_failures++ == 0) job.failing_since = now;
   job.last_failure = now;
-  job.last_error = printable_job_error(*error);
+  job.last_error = printable_job_error(model::redacted(*error));
 }
 
 std::optional<JobStatus> JobBoard::find(const std::string& name) const {

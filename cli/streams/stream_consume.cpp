@@ -11,6 +11,7 @@
 #include "cli/options/consumer_flags.h"
 #include "cli/server_names.h"
 #include "consumers/member.h"
+#include "model/outside_text.h"
 #include "os/mutex.h"
 #include "server/output/terminal.h"
 
@@ -39,7 +40,7 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
     return std::make_unique<ServiceClient>(server, Retries::kAlways, std::move(stop));
   };
   services.wake = [thread = pthread_self()] { pthread_kill(thread, SIGUSR1); };
-  services.warn = [](const std::string& text) { print_error(text); };
+  services.warn = [](const std::string& text) { print_error(model::unmarked(text)); };
   services.print = [&printing](const std::string& text) {
     const os::MutexLock lock(printing);
     std::fwrite(text.data(), 1, text.size(), stdout);

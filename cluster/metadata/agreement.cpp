@@ -33,6 +33,9 @@ std::string describe_setting_difference(const std::string& name, const std::stri
   const size_t alike = nodes_by_value[value].size() + 1;
   const auto rival = std::ranges::find_if(nodes_by_value, [&](const auto& entry) { return entry.second.size() >= alike; });
   if (rival == nodes_by_value.end()) return {};
+  if (name == "trigger-hosts")  // the host of a webhook can be a secret
+    return "runs with other " + name + (rival->second.size() == 1 ? " than node " : " than nodes ") +
+           model::joined(rival->second, ", ");
   return "runs with " + name + " " + value + (rival->second.size() == 1 ? ", but node " : ", but nodes ") +
          model::joined(rival->second, ", ") + " with " + rival->first;
 }

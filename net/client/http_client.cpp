@@ -3,7 +3,6 @@
 
 #include "model/text.h"
 #include "net/client/http_transfer.h"
-#include "net/client/quoted_url.h"
 
 namespace stator::net {
 namespace {
@@ -30,9 +29,8 @@ std::string HttpEndpoint::host_header() const {
 }
 
 model::Result<HttpEndpoint, std::string> parse_endpoint(std::string_view url) {
-  const auto wrong = [&](std::string_view why) {
-    return Failed("'" + without_credentials(url) + "' is not a valid URL: " + std::string(why));
-  };
+  // The URL is not quoted: its password, its query, its path and even its host can be secrets.
+  const auto wrong = [](std::string_view why) { return Failed("this is not a valid URL: " + std::string(why)); };
   HttpEndpoint endpoint;
   std::string_view rest = url;
   if (rest.starts_with("https://")) {

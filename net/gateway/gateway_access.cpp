@@ -5,6 +5,7 @@
 
 #include "api/access/session.h"
 #include "api/registry/internal_operations.h"
+#include "model/outside_text.h"
 #include "model/text.h"
 #include "monitoring/log_limiter.h"
 #include "net/http/source_header.h"
@@ -93,8 +94,8 @@ std::optional<api::Error> refuse_foreign_page(const HttpRequest& request, const 
   static monitoring::LogLimiter limiter;
   if (const auto omitted = limiter.admit({})) {
     const std::string_view page = request.header("origin").value_or(request.header("host").value_or(""));
-    spdlog::warn("a web page was refused, because --cors does not name its origin omitted={} page={:?}", *omitted,
-                 page.substr(0, kLoggedOriginBytesMax));
+    spdlog::warn("a web page was refused, because --cors does not name its origin omitted={} page={}", *omitted,
+                 model::log_only(fmt::format("{:?}", page.substr(0, kLoggedOriginBytesMax))));
   }
   return api::Error{api::ErrorCode::kAccessDenied, "A web page may call this operation only if --cors names its origin", {}, 0};
 }

@@ -15,10 +15,10 @@
 #include "archive/import_file.h"
 #include "client/batch_writer.h"
 #include "model/expiry.h"
+#include "model/outside_text.h"
 #include "monitoring/log.h"
 #include "os/wall_clock.h"
 #include "server/init/import_files.h"
-#include "server/output/terminal.h"
 
 namespace stator::server {
 namespace {
@@ -62,7 +62,9 @@ using BatchTaker = std::function<imports::Result<void>(std::span<const imports::
 
 using NoteTaker = std::function<void(spdlog::level::level_enum, const std::string&)>;
 
-void log_load_note(spdlog::level::level_enum level, const std::string& note) { spdlog::log(level, "init: {}", printable(note)); }
+void log_load_note(spdlog::level::level_enum level, const std::string& note) {
+  spdlog::log(level, "init: {}", model::log_only(note));
+}
 
 // The readers of data files suggest the options of `stator import`. A server has three of them under other names.
 std::string with_init_options(std::string text) {

@@ -300,7 +300,7 @@ TemplateNode TemplateFunctions::parameter(const std::string& name, const Templat
   }
   const TemplateNode allowed = is_given && !is_stored ? resolve(member(declaration, "AllowedValues")) : TemplateNode();
   if (!allowed.is_list() || std::ranges::count(allowed.elements, value.text, &TemplateNode::text) != 0) return value;
-  return TemplateNode::unresolved("the parameter " + imports::excerpt(name) + " cannot be " + imports::excerpt(value.text) +
+  return TemplateNode::unresolved("the parameter " + imports::excerpt(name) + " cannot have the given value" +
                                       ": its AllowedValues are " + imports::excerpt(join(", ", allowed).text),
                                   allowed.place);
 }

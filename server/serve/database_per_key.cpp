@@ -242,13 +242,13 @@ void close_databases(net::HttpServer& port, DatabaseRouter& router) {
 int serve_database_per_key(ServeConfig config, std::string_view version, std::string_view build) {
   block_stop_signals();
   raise_descriptor_limit();
-  start_logging(config.log_level);
+  start_logging(config);
 
   const std::string instance = std::to_string(os::random<uint64_t>());
   ServerRecord record("");
   RouterAccess access;
   const auto admin = start_admin_port(config, per_key_admin_routes(instance, access), {});
-  if (!admin) return print_error(admin.error());
+  if (!admin) return print_server_error(admin.error(), config);
   log_build(build);
   const uint16_t admin_port = (*admin)->port();
   DatabasePool pool(config, fmt::format("{} {}", admin_port, instance));

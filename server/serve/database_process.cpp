@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "api/json_fields.h"
+#include "model/outside_text.h"
 #include "model/text.h"
 #include "server/serve/banner.h"
 #include "server/serve/server_record.h"
@@ -124,7 +125,8 @@ void DatabaseProcess::read_output() {
   std::string error = "it was dropped or killed; see the server's log";
   read_socket_lines(socket_.get(), [&](const std::string& line) {
     if (line.starts_with(kJsonBannerStart) && is_starting()) return started_.set_value(addresses_in_banner(line));
-    if (line.starts_with(kErrorStart)) error = model::trimmed_end(std::string_view(line).substr(kErrorStart.size()), "\n");
+    if (line.starts_with(kErrorStart))
+      error = model::unmarked(model::trimmed_end(std::string_view(line).substr(kErrorStart.size()), "\n"));
     std::fwrite(line.data(), 1, line.size(), stderr);
   });
   if (is_starting()) started_.set_value(model::Failure(std::move(error)));

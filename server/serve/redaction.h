@@ -1,4 +1,4 @@
-// Removes from settings and logs what a bug report must not contain: secrets, and the keys and values of items. Pure.
+// Removes from settings and logs what a bug report must not contain: secrets, and the keys and values of items.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@ namespace stator::server {
 // A JSON object with the fields "build" and "settings".
 std::string redacted_settings(std::string_view build, const SettingValues& settings);
 
-// `log` has whole lines of a server's stderr, of this release or an earlier one. Each omission is marked.
+// `log` has whole lines of a server's stderr, of this release or an earlier one. Each omission is shown.
 std::string redacted_log(std::string_view log);
 
 }  // namespace stator::server

@@ -142,14 +142,14 @@ class ServerProcess {
     if (traffic_) spdlog::info("stopping signal={}", signal_name);
     stop(signal_number == SIGTERM && !start_anew_.wanted() && !lacks_encryption_);
     if (!started && lacked_key_file_ && keeper_ && keeper_->lacks(model::Protection::kAuth)) discard_new_master_key(config_);
-    if (!started) return print_error(started.error());
+    if (!started) return print_server_error(started.error(), config_);
     if (start_anew_.wanted()) {
       spdlog::warn("restarting to get rid of the damaged data");
       restart_process(kStoreFailed);
     }
     if (lacks_encryption_) return end_without_encryption();
     if (const std::string wrong = regions_.wrong_name(); !wrong.empty()) return print_error(wrong);
-    if (!tests_.failure().empty()) return print_error(tests_.failure());
+    if (!tests_.failure().empty()) return print_server_error(tests_.failure(), config_);
     spdlog::info("stopped");
     return 0;
   }
@@ -257,7 +257,7 @@ class ServerProcess {
       return net::admin_json(200, redacted_settings(full_version(), config_.given));
     }));
     routes.push_back(net::get_route("/log", net::AdminCaller::kKeyReader, [](const net::HttpRequest&) {
-      return net::admin_text(200, redacted_log(recent_log_lines()));
+      return net::admin_text(200, recent_log_lines());
     }));
     routes.push_back(net::command_route("/access", command));
     std::ranges::move(reloads_.routes(), std::back_inserter(routes));
@@ -472,9 +472,9 @@ class ServerProcess {
 int serve(const ServeConfig& config, std::string_view version) {
   block_stop_signals();
   raise_descriptor_limit();
-  start_logging(config.log_level);
+  start_logging(config);
   const auto tests = TestServices::open(config);
-  return tests ? ServerProcess(config, version, **tests).run() : print_error(tests.error());
+  return tests ? ServerProcess(config, version, **tests).run() : print_server_error(tests.error(), config);
 }
 
 }  // namespace stator::server

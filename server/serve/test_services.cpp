@@ -12,6 +12,7 @@
 #include "cluster/load/partition_limits.h"
 #include "cluster/metadata/cluster_state.h"
 #include "cluster/metadata/state_view.h"
+#include "model/outside_text.h"
 #include "model/text.h"
 #include "monitoring/log.h"
 #include "os/retry.h"
@@ -22,6 +23,7 @@
 #include "server/output/terminal.h"
 #include "server/serve/init_warnings.h"
 #include "server/settings/aws_settings.h"
+#include "server/settings/secret_values.h"
 
 namespace stator::server {
 namespace {
@@ -53,7 +55,9 @@ class InitLogger final : public InitObserver {
     spdlog::info("init: created table={} items={}", table, items);
   }
   void changed(const std::string& table, const std::string& change) override { spdlog::info("init: {} table={}", change, table); }
-  void warn(const std::string& table, const std::string& text) override { spdlog::warn("init: {} table={}", text, table); }
+  void warn(const std::string& table, const std::string& text) override {
+    spdlog::warn("init: {} table={}", model::log_only(text), table);
+  }
   void failed(const std::string& table, const std::string& text) override { warn(table, text); }
 
  private:
@@ -101,15 +105,16 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
       faults_(delays_statuses_ ? kTransientStatusDelay : std::chrono::milliseconds()),
       warnings_(dev_ ? std::make_shared<InitWarnings>() : nullptr) {
   if (warnings_) spdlog::default_logger()->sinks().push_back(warnings_);  // no other thread logs yet
-  for (const std::string& warning : plan_.warnings) spdlog::warn("init: {}", warning);
+  for (const std::string& warning : plan_.warnings) spdlog::warn("init: {}", model::log_only(warning));
 }
 
 model::Result<std::unique_ptr<TestServices>, std::string> TestServices::open(const ServeConfig& config) {
   auto plan = config.init.path.empty() ? InitPlan() : read_init_plan(config.init, environment_variable);
   const bool had_data = !config.in_memory && ::access((config.data_dir + "/FORMAT").c_str(), F_OK) == 0;
+  const std::string error = plan ? "" : without_missing_names(plan.error(), config.given);
   if (!plan && !had_data && !config.cluster && !environment_variable(kInitIsOptionalVariable))
-    return model::Failure("init: " + plan.error());
-  if (!plan) return std::unique_ptr<TestServices>(new TestServices(config, {}, plan.error(), had_data));
+    return model::Failure("init: " + model::log_only(error));
+  if (!plan) return std::unique_ptr<TestServices>(new TestServices(config, {}, error, had_data));
   return std::unique_ptr<TestServices>(new TestServices(config, std::move(*plan), {}, had_data));
 }
 
@@ -188,7 +193,7 @@ std::string TestServices::dev_json() const {
   std::string text;
   api::json::Writer out(text);
   out.begin_object().key("writes").integer(changes_.writes()).key("warnings").begin_array();
-  for (const std::string& warning : warnings_->texts()) out.string(printable(warning));
+  for (const std::string& warning : warnings_->texts()) out.string(printable(model::unmarked(warning)));
   out.end_array().end_object();
   return text;
 }
@@ -243,12 +248,12 @@ model::Result<std::set<std::string>, std::string> TestServices::refresh_plan(con
     auto plan = read_init_plan(init_, environment_variable);
     if (plan) {
       for (const std::string& warning : plan->warnings) {
-        if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", warning);
+        if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", model::log_only(warning));
       }
       plan_ = std::move(*plan);
     } else if (!plan_.tables.empty() && init_.path.find('\n') == std::string::npos && ::access(init_.path.c_str(), F_OK) != 0) {
       // Test suites start the server with a temporary file.
-      spdlog::warn("init: {}; resetting to the definitions that were last read", plan.error());
+      spdlog::warn("init: {}; resetting to the definitions that were last read", model::log_only(plan.error()));
     } else {
       return model::Failure("the files of --init could not be read: " + plan.error());
     }
@@ -374,14 +379,14 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
     return init_is_optional_ || (!plan_error_.empty() && ((had_data_ && in_cluster_) || has_any_table(target)));
   };
   if (!result && !stop.stop_requested() && is_restart()) {
-    spdlog::warn("init: {}; serving the tables that exist", result.error());
+    spdlog::warn("init: {}; serving the tables that exist", model::log_only(result.error()));
     changes_.give_up({});
     result = {};
   }
   if (!result && !stop.stop_requested()) {
     lock.lock();
     failure_ = fmt::format("init: {}. Correct this, or start without --init (in a local cluster, with --reset init)",
-                           model::trimmed_end(result.error(), "."));
+                           model::log_only(model::trimmed_end(result.error(), ".")));
     lock.unlock();
     if (in_cluster_) ::kill(::getpid(), SIGTERM);
   }

@@ -3,7 +3,6 @@
 
 #include "archive/folder_store.h"
 #include "archive/s3_buckets.h"
-#include "net/client/quoted_url.h"
 #include "server/settings/credential_provider.h"
 #include "storage/files/folder_access.h"
 
@@ -25,14 +24,13 @@ std::string aws_endpoint(const std::string& region) {
 model::Result<std::string, std::string> read_archive_address(std::string_view text) {
   if (text.starts_with(archive::kS3Scheme)) {
     if (archive::parse_s3_place(text)) return std::string(text);
-    return model::Failure("'" + net::without_credentials(text) + "' names no bucket: give s3://BUCKET/PREFIX");
+    return model::Failure(std::string("the address names no bucket: give s3://BUCKET/PREFIX"));
   }
   if (text.starts_with(kFileScheme)) text.remove_prefix(kFileScheme.size());
   if (text.find("://") != std::string_view::npos)
-    return model::Failure(
-        "'" + net::without_credentials(text) +
-        "' is not an archive: give a folder that all nodes can reach, as a path or as file:///PATH, or a bucket "
-        "as s3://BUCKET/PREFIX");
+    return model::Failure(std::string(
+        "the address is not an archive: give a folder that all nodes can reach, as a path or as file:///PATH, or a bucket "
+        "as s3://BUCKET/PREFIX"));
   if (text.empty())
     return model::Failure(
         std::string("give a folder that all nodes can reach, which is created if it does not exist, or s3://BUCKET/PREFIX"));

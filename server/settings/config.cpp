@@ -11,6 +11,7 @@
 #include "net/link/link_identity.h"
 #include "server/settings/archive_address.h"
 #include "server/settings/protection_settings.h"
+#include "server/settings/secret_values.h"
 #include "server/settings/setting_agreement.h"
 #include "server/settings/setting_sources.h"
 #include "server/settings/setting_texts.h"
@@ -31,7 +32,7 @@ using Complaint = SettingError;
 using Draft = ConfigDraft;
 
 Complaint set_host(Draft& config, std::string_view text) {
-  if (text.empty()) return "give an address or a host name, as in 127.0.0.1 or 0.0.0.0";
+  if (text.empty() || text.find_first_of("/ @") != text.npos) return "give an address or a host name, as in 127.0.0.1 or 0.0.0.0";
   config.host = text;
   return {};
 }
@@ -347,7 +348,8 @@ constexpr std::array kSettings{
     Setting{"trigger-hosts", "STATOR_TRIGGER_HOSTS", "HOST,...", "Streams and triggers",
             "Hosts whose webhooks triggers may call, as in loopback,hooks.example.com,10.0.0.7:9000; *: all [loopback]",
             set_trigger_hosts, kSame<&Draft::trigger_hosts>,
-            {.guard = kAllowsHosts, .guarded_default = [] { return ServeConfig().trigger_hosts.front(); }}},
+            {.guard = kAllowsHosts, .guarded_default = [] { return ServeConfig().trigger_hosts.front(); },
+             .may_hold_secret = true}},
     Setting{"throttling", "STATOR_THROTTLING", "on|off|strict", "Tables",
             "on, off or strict: refuse requests above the throughput of a table or of a slice of its keys; strict refuses hot "
             "keys within seconds [off]",
@@ -461,6 +463,9 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
     if (setting.traits.needs_cluster) config.of_a_cluster = setting.name;
     Complaint complaint = check_home_folder(value->second);
     if (complaint.empty()) complaint = setting.set(config, value->second);
+    if (complaint.empty() && !setting.traits.may_hold_secret && has_url_credentials(value->second))
+      complaint = "a URL must not have a user name or a password";
+    complaint = without_value(complaint, value->second);
     if (!complaint.empty()) return usage_error(std::string(setting.name) + " (" + std::string(source) + "): " + complaint).error;
   }
   return std::nullopt;

@@ -11,17 +11,19 @@
 #include "api/json_fields.h"
 #include "api/percent_encoding.h"
 #include "archive/xml_texts.h"
+#include "model/outside_text.h"
 #include "net/client/request_signer.h"
 #include "os/mutex.h"
 #include "os/wall_clock.h"
 #include "server/settings/master_key_source.h"
+#include "server/settings/secret_values.h"
 
 namespace stator::server {
 namespace {
 
 constexpr double kKeyRenewalLeadSeconds = 900, kKeyRenewalIntervalSecondsMax = 3600, kKeyRenewalPauseSeconds = 2;
 constexpr std::chrono::seconds kStsCallTimeout{10};
-constexpr size_t kStsReplyBytesMax = size_t{64} * 1024, kStsErrorCodeBytesMax = 64;
+constexpr size_t kStsReplyBytesMax = size_t{64} * 1024;
 constexpr char kNoStaticKeys[] = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them into ~/.aws/credentials";
 
 struct ExpiringKeys {
@@ -83,7 +85,10 @@ ObtainedKeys keys_from_role(const AwsSettings& settings, const RoleToAssume& rol
   const std::string action = by_token ? "AssumeRoleWithWebIdentity" : "AssumeRole", origin = action + " for " + role.arn;
   std::string token = by_token ? read_text_file(role.token_file).value_or("") : "";  // read each time, since it is rotated
   token.erase(token.find_last_not_of(" \r\n") + 1);
-  if (by_token && token.empty()) return model::Failure("the web identity token " + role.token_file + " is empty or unreadable");
+  if (by_token && token.empty()) {
+    return model::Failure(
+        without_missing_name("the web identity token " + role.token_file + " is empty or unreadable", role.token_file));
+  }
   if (!by_token && !has_key_and_secret(keys)) return model::Failure(origin + " needs keys, and its source has none");
   std::string form = "Version=2011-06-15&Action=" + action;
   const auto add = [&form](const char* name, const std::string& value) {
@@ -99,13 +104,12 @@ ObtainedKeys keys_from_role(const AwsSettings& settings, const RoleToAssume& rol
   const auto field = [&](const char* name) { return archive::xml_text(reply->body, name); };
   if (reply->status == 200) return read_expiring_keys(origin, field);
   // The message is left out: it may quote a token, and clients see this error in the descriptions of jobs.
-  const std::string code = field("Code").substr(0, kStsErrorCodeBytesMax);
-  const bool has_code = !code.empty() && is_visible_ascii_word(code);
+  const std::string code = model::error_type(field("Code"));
   // AWS_ENDPOINT_URL is often meant for DynamoDB alone, but applies to STS too.
   const auto configured = net::parse_endpoint(settings.sts_endpoint);
   const std::string place =
       configured ? " (from " + configured->host_header() + "; AWS_ENDPOINT_URL_STS sets the address of STS)" : "";
-  return model::Failure(origin + " failed: " + (has_code ? code : "status " + std::to_string(reply->status)) + place);
+  return model::Failure(origin + " failed: " + (!code.empty() ? code : "status " + std::to_string(reply->status)) + place);
 }
 
 ObtainedKeys obtain_expiring_keys(const AwsSettings& settings) {

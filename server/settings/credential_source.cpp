@@ -45,7 +45,7 @@ FoundCredentialSource own_credential_source(const AwsProfile& profile, const std
   if (const std::string file = setting("AWS_WEB_IDENTITY_TOKEN_FILE", "web_identity_token_file"); !file.empty()) {
     const RoleToAssume role{setting("AWS_ROLE_ARN", "role_arn"), setting("AWS_ROLE_SESSION_NAME", "role_session_name"), "", "",
                             file};
-    if (role.arn.empty()) return model::Failure("the web identity token " + file + " needs AWS_ROLE_ARN or role_arn");
+    if (role.arn.empty()) return model::Failure(std::string("a web identity token needs AWS_ROLE_ARN or role_arn"));
     return CredentialSource{.roles = {role}};
   }
   for (const char* name : {"sso_session", "sso_start_url"}) {

@@ -21,7 +21,7 @@ SettingError set_init_parameters(InitConfig& config, std::string_view text) {
     } else if (value != nullptr && text[begin - 1] == ',') {
       value->append(",").append(part);
     } else if (!part.empty()) {
-      return "'" + std::string(part) + "' is not NAME=VALUE, as in Stage=dev";
+      return "a parameter is not NAME=VALUE, as in Stage=dev";  // it may be a password
     }
     begin = end + 1;
   }

@@ -17,6 +17,8 @@
 #include <optional>
 
 #include "model/digest.h"
+#include "model/outside_text.h"
+#include "monitoring/log.h"
 #include "os/descriptor.h"
 #include "os/durable_file.h"
 #include "os/random.h"
@@ -48,8 +50,13 @@ void relay_command_errors(os::Descriptor& pipe) {
   if (::poll(&ready, 1, 0) <= 0) return;
   std::string text(kSourceBytesMax, '\0');  // as much as a pipe holds
   const ssize_t size = ::read(pipe.get(), text.data(), text.size());
-  if (size > 0) std::fwrite(text.data(), 1, static_cast<size_t>(size), stderr);
   if (size == 0) pipe.reset();
+  if (size <= 0) return;
+  text.resize(static_cast<size_t>(size));
+  const auto server_log = spdlog::get("stator");  // a command has none
+  if (server_log)
+    return server_log->warn("stderr of a command that prints keys: {}", model::confidential(model::trimmed(text, "\n")));
+  std::fwrite(text.data(), 1, text.size(), stderr);
 }
 
 // All of a pipe, up to its end; nothing where that takes too long or is too much.
@@ -95,7 +102,7 @@ model::Result<std::string, std::string> run(const std::string& command, bool iso
   const int status = os::wait_for_shell(pid);
   relay_command_errors(errors);
   if (!text) return Failed(std::string("the command does not end, or prints no end of text"));
-  if (status != 0) return Failed(std::string("the command fails; what it says of that is on stderr"));
+  if (status != 0) return Failed(std::string("the command fails; run it yourself to see why"));
   return std::move(*text);
 }
 

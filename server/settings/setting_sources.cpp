@@ -9,6 +9,8 @@
 #include <system_error>
 #include <utility>
 
+#include "server/settings/secret_values.h"
+
 namespace stator::server {
 namespace {
 
@@ -38,7 +40,8 @@ model::Result<std::string, Message> read_whole_settings_file(const std::string& 
   std::ifstream file(path);
   std::string text;
   for (std::string line; std::getline(file, line);) text += line + "\n";
-  if (file.bad() || !file.eof()) return usage_error(path + ": cannot be read: " + std::generic_category().message(errno));
+  if (file.bad() || !file.eof())
+    return usage_error(without_missing_name(path + ": cannot be read: " + std::generic_category().message(errno), path));
   if (text.size() > kSettingsFileBytesMax && !path.ends_with(".toml"))
     return usage_error(path + ": a file of settings with more than " + std::to_string(kSettingsFileBytesMax / 1024) +
                        " KiB needs a name that ends with .toml");

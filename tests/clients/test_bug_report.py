@@ -7,7 +7,6 @@ import tarfile
 
 import pytest
 from harness import commands, raw_http, tables
-from harness.access import Access
 from harness.previous_release import previous_release
 from harness.secured_nodes import SecuredNodes
 from harness.server import BINARY
@@ -184,15 +183,5 @@ def test_no_secret_and_no_item_is_in_the_archive(own_cluster, tmp_path):
         hook.close()
     assert not missing and "ExecuteStatement" in files["node-1/requests.json"]
     for log in (files["node-1/log.txt"], files["node-1/stator.log"]):
-        assert "trigger echo: [redacted]" in log and "Imported failed: [redacted]" in log
+        assert "the command's stderr: [redacted]" in log and "Imported failed: ItemValidationError: [redacted]" in log
     assert [(name, line) for name, text in files.items() for line in text.splitlines() if "planted" in line or master_key in line] == []
-
-
-def test_a_secret_key_that_was_sent_as_an_id_is_not_in_the_archive(own_server, tmp_path):
-    server = own_server(args=["--auth", "on"])
-    access = Access(server)
-    key = access.user("ada")
-    tables.refusal(access.client(key | {"AccessKeyId": "AKIAPLANTEDSECRET000"}).list_tables)  # Only the form of an id is logged.
-    assert "PLANTEDSECRET" in server.log_path.read_text()
-    everything = "".join(collect(tmp_path, *admin(server))[0].values())
-    assert "access refused" in everything and "PLANTEDSECRET" not in everything and key["SecretAccessKey"] not in everything

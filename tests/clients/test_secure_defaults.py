@@ -140,15 +140,18 @@ def test_the_status_of_a_trigger_does_not_show_its_address(own_server):
 
 
 def test_control_characters_are_escaped(own_server):
-    server = own_server()
-    hook = Webhook(lambda event: (200, json.dumps({"errorType": "Error", "errorMessage": "\x1b[2J\x9b\nFORGED"})))
+    server, message = own_server(args=["--dev"]), "\x1b[2J\x9b\nFORGED"  # Only --dev logs a function's message.
+    hook = Webhook(lambda event: (200, "" if hook.events else json.dumps({"errorType": "Error", "errorMessage": message})))
     try:
         table = tables.create(server.client(), StreamSpecification=STREAM)
         server.client().put_item(TableName=table, Item={"pk": {"S": "a"}})
         where = ["--endpoint", server.endpoint]
         assert stator("trigger", "create", table, "--webhook", hook.url, "--from", "trim_horizon", *where).returncode == 0
-        wait_until(lambda: "FORGED" in stator("trigger", "status", *where).stdout, "the error is shown")
         wait_until(lambda: "FORGED" in server.log_path.read_text(), "the error is logged")
+        # Earlier releases stored the message, and so can any member of a group.
+        groups = {"TableName": "stator-consumer-groups"}
+        (row,) = (row for row in server.client().scan(**groups, ConsistentRead=True)["Items"] if "problem" in row)
+        server.client().put_item(**groups, Item=row | {"problem": {"S": message}})
         for text in (stator("trigger", "status", *where).stdout, server.log_path.read_text()):
             assert r"[2J\x9b" in text and "\x1b" not in text and "\nFORGED" not in text
         as_json = stator("trigger", "status", "--output", "json", *where).stdout

@@ -13,7 +13,6 @@ EXCEPTIONS = {
     "consumers/lambda_event.cpp": "Lambda's emulators",
     "monitoring/connection_fault.cpp": "the system, OpenSSL, libcurl and the link; it only chooses a reason and advice",
     "server/init/table_loader.cpp": "our readers of data files; it only explains the options that a message mentions",
-    "server/serve/redaction.cpp": "the logs of all releases, from which it removes what may quote items",
     "storage/files/error.cpp": "LevelDB",
 }
 ERROR_TEXT = r"(?:\b(?:\w+_)?(?:message|what|why|reason|problem|refusal|failure|error)\b(?:\(\))?(?:\.text\b(?:\(\))?)?|status\S*ToString\(\))"

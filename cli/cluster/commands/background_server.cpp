@@ -19,6 +19,7 @@
 #include "cli/cluster/launch/cluster_stop.h"
 #include "cli/cluster/local/nearby_server.h"
 #include "cli/cluster/remote/server_search.h"
+#include "model/outside_text.h"
 #include "os/descriptor.h"
 #include "server/output/terminal.h"
 #include "server/serve/banner.h"
@@ -56,7 +57,7 @@ bool relay_start_lines(std::istream& log, std::string& line) {
     line += next;
     if (next != '\n') continue;
     if (line == kBannerEnd || line.starts_with(kJsonBannerStart)) return true;
-    std::fputs(printable_lines(line).c_str(), stderr);
+    std::fputs(printable_lines(model::unmarked(line)).c_str(), stderr);
     line.clear();
   }
   return false;

@@ -6,6 +6,7 @@
 #include "cli/cluster/local/launcher.h"
 #include "cli/cluster/local/node_log.h"
 #include "cli/server_names.h"
+#include "model/outside_text.h"
 #include "server/init/init_plan.h"
 #include "server/output/terminal.h"
 #include "server/settings/aws_settings.h"
@@ -45,7 +46,8 @@ void print_init_table_warnings(const NodeLogSizes& before) {
     for (std::string line; std::getline(log, line);) {
       line.erase(0, line.find(' ') + 1);  // the timestamp
       const bool is_about_table = line.starts_with("warning init: ") && line.find(" table=") != std::string::npos;
-      if (is_about_table && printed.insert(line).second) say("warning:" + printable(line.substr(line.find(' '))));
+      if (is_about_table && printed.insert(line).second)
+        say("warning:" + printable(model::unmarked(line.substr(line.find(' ')))));
     }
   }
 }

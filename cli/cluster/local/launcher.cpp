@@ -7,6 +7,7 @@
 
 #include "cli/cluster/local/node_log.h"
 #include "cli/server_names.h"
+#include "model/outside_text.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -31,7 +32,7 @@ std::string log_excerpt(const ClusterFolder& folder, unsigned node) {
   const std::string path = folder.log_path(node);
   std::istringstream lines(last_lines(path, kExcerptLines).text);
   std::string text;
-  for (std::string line; std::getline(lines, line);) text += "    " + line + "\n";
+  for (std::string line; std::getline(lines, line);) text += "    " + model::unmarked(line) + "\n";
   return text + "  the whole log: " + path;
 }
 

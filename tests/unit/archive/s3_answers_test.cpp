@@ -48,7 +48,7 @@ TEST(S3Errors, NameTheRemedy) {
   EXPECT_EQ(error_of(404, "NoSuchKey").error.code, storage::ErrorCode::kNotFound);
   const auto bucket = error_of(404, "NoSuchBucket");
   EXPECT_EQ(bucket.error.code, storage::ErrorCode::kIo) << "an archive whose bucket is gone is not an empty one";
-  EXPECT_THAT(bucket.error.what, HasSubstr("PutObject: NoSuchBucket, said so; create the bucket"));
+  EXPECT_THAT(bucket.error.what, HasSubstr("PutObject: NoSuchBucket; create the bucket"));
   EXPECT_THAT(error_of(403, "SignatureDoesNotMatch").error.what, HasSubstr("check AWS_ACCESS_KEY_ID"));
   EXPECT_EQ(error_of(507, "InsufficientStorage").error.code, storage::ErrorCode::kNoSpace);
   EXPECT_EQ(read_s3_error("PutObject", {507, ""}).error.code, storage::ErrorCode::kNoSpace);

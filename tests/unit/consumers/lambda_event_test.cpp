@@ -15,7 +15,7 @@ TEST(LambdaEvent, AFunctionCanFailWithStatus200) {
   EXPECT_EQ(webhook_failure({200, "Task timed out after 3.00 seconds"}), "the function timed out");
   EXPECT_EQ(webhook_failure({200, R"({"errorMessage":"2026 id Task timed out after 3.00 seconds"})"}), "the function timed out");
   EXPECT_EQ(webhook_failure({200, "", "", {{"X-Amz-Function-Error", "Unhandled"}}}), "the function failed");
-  EXPECT_EQ(webhook_failure({200, R"({"errorType":"E","errorMessage":"a\nb"})"}), "E: a b");
+  EXPECT_EQ(webhook_failure({200, R"({"errorType":"E","errorMessage":"a\nb"})"}), "E: ‹a b›");
 }
 
 TEST(LambdaEvent, AnUnclearReportIsAnError) {
