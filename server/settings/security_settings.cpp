@@ -8,6 +8,18 @@
 #include "model/text.h"
 
 namespace stator::server {
+namespace {
+
+// Browsers send an origin without a slash and without the scheme's default port, and in lower case.
+std::string origin_as_browsers_send_it(std::string_view origin) {
+  const std::string lower = model::lower_case(model::trimmed_end(origin, "/"));
+  for (const auto& [scheme, port] : {std::pair<std::string_view, std::string_view>{"http://", ":80"}, {"https://", ":443"}}) {
+    if (lower.starts_with(scheme)) return lower.substr(0, lower.size() - (lower.ends_with(port) ? port.size() : 0));
+  }
+  return std::string(origin.ends_with("://") ? origin : model::trimmed_end(origin, "/"));
+}
+
+}  // namespace
 
 std::string set_master_key(SecurityConfig& config, std::string_view text) {
   using Kind = KeySource::Kind;
@@ -41,7 +53,7 @@ std::string set_origins(std::vector<std::string>& origins, std::string_view text
       origins = {origin};
       return {};
     }
-    origins.push_back(origin);
+    origins.push_back(origin_as_browsers_send_it(origin));
   }
   return {};
 }
