@@ -1,5 +1,5 @@
-// Removes the fields that a request's nested structures do not have in its shape. Those structures are often given to the reader
-// of another operation, which would accept fields that nobody has validated or authorized. Pure.
+// Removes the fields that a request does not have in its shape. Operations share readers, and the server adds fields of its own
+// to some bodies, so a reader would accept fields that nobody has validated or authorized. Pure.
 #pragma once
 
 #include <string>
@@ -9,7 +9,13 @@
 
 namespace stator::api {
 
-// Unknown fields of the body itself stay, because the server adds some there. REQUIRES: validate() accepts `body`.
+// Whether the body itself has a field that no client may send. Nested structures are left to validate().
+bool has_foreign_top_field(const Shape& input, const json::Value& body);
+
+// For a body that comes from a client.
 std::string without_foreign_fields(const Shape& input, const json::Value& body);
+
+// For a body to which the server may have added fields.
+std::string without_nested_foreign_fields(const Shape& input, const json::Value& body);
 
 }  // namespace stator::api

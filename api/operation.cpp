@@ -12,7 +12,7 @@ Result<RequestPtr> Operation::parse(const json::Value& body, const RequestContex
   if (auto valid = validate(input(), body, quoting, &has_foreign_fields); !valid) return Failure(std::move(valid).error());
   if (has_foreign_fields) {
     json::Parser parser;
-    const auto known = parser.parse(without_foreign_fields(input(), body));
+    const auto known = parser.parse(without_nested_foreign_fields(input(), body));
     return known ? parse(*known, context) : Failure(known.error());
   }
   auto request = read(body);

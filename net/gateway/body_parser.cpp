@@ -4,12 +4,14 @@
 #include <string>
 #include <utility>
 
+#include "api/foreign_fields.h"
 #include "api/regions/region_records.h"
 #include "model/limits.h"
 #include "model/text.h"
 #include "net/gateway/body_cost.h"
 #include "net/gateway/region_gate.h"
 #include "net/gateway/request_id.h"
+#include "net/http/body_memory.h"
 #include "net/http/gzip.h"
 
 namespace stator::net {
@@ -17,6 +19,17 @@ namespace {
 
 constexpr size_t kDirectBodyBytesMin = 2048;      // a shortcut gains little on smaller bodies
 constexpr size_t kParserKeptBytes = 1024 * 1024;  // a parser that read more is replaced
+
+api::Failure body_too_large() {
+  return api::Failure(api::Error{api::ErrorCode::kRequestTooLarge, "Request size exceeded 16777216 bytes", {}, 0});
+}
+
+// Charges for a text that takes the place of the body.
+api::Result<void> charge_new_body(Exchange& exchange, const std::string& text) {
+  if (text.size() > model::kRequestBodyMax) return body_too_large();
+  if (!exchange.charge(text.size())) return api::service_unavailable("Too many requests are in memory", kRetryAfterMs);
+  return {};
+}
 
 }  // namespace
 
@@ -63,11 +76,9 @@ api::Result<void> BodyParser::unpack_body(Exchange& exchange) {
     case GunzipError::kCorrupt:
       return api::internal_error("The body does not match its Content-Encoding");
     case GunzipError::kTooLarge:
-      return api::Failure(api::Error{api::ErrorCode::kRequestTooLarge, "Request size exceeded 16777216 bytes", {}, 0});
+      return body_too_large();
   }
-  if (!exchange.charge(unpacked.size())) {
-    return api::service_unavailable("Too many requests are in memory", kRetryAfterMs);
-  }
+  if (auto charged = charge_new_body(exchange, unpacked); !charged) return charged;
   request.body = std::move(unpacked);
   return {};
 }
@@ -95,33 +106,47 @@ api::RequestPtr BodyParser::parse_directly(Exchange& exchange, const ServedOpera
   return request.body.size() <= kCostedBodyBytes || exchange.charge(request.body.size()) ? parsed : nullptr;
 }
 
-api::Result<api::RequestPtr> BodyParser::parse(Exchange& exchange, const ServedOperation& served) {
+api::Result<api::RequestPtr> BodyParser::parse_body(Exchange& exchange, const ServedOperation& served, bool is_from_client) {
   if (exchange.request().body.size() >= kDirectBodyBytesMin) {
     if (api::RequestPtr request = parse_directly(exchange, served)) return request;
   }
   uint64_t parsing_bytes = 0;
   const auto charged = charge_body(exchange, parsing_bytes);
   if (!charged) return api::Failure(charged.error());
-  auto request = parse_charged(exchange, served);
+  auto request = parse_charged(exchange, served, is_from_client);
   exchange.give_back(parsing_bytes);
   return request;
 }
 
-api::Result<api::RequestPtr> BodyParser::parse_charged(Exchange& exchange, const ServedOperation& served) {
+api::Result<api::RequestPtr> BodyParser::parse_charged(Exchange& exchange, const ServedOperation& served, bool is_from_client) {
   HttpRequest& request = exchange.request();
   auto& parser = parsers_[exchange.worker()];
   const api::RequestContext context{region_of(request), request.header("host").value_or(kGatewayDefaultHost)};
+  std::string cleaned;  // empty if the body has no foreign field
   auto result = [&]() -> api::Result<api::RequestPtr> {
     auto body = parser->parse(request.body);
+    if (body && is_from_client && api::has_foreign_top_field(served.operation->input(), *body)) {
+      cleaned = api::without_foreign_fields(served.operation->input(), *body);
+      if (const auto charged = charge_new_body(exchange, cleaned); !charged) return api::Failure(charged.error());
+      body = parser->parse(cleaned);
+    }
     if (!body) return api::Failure(std::move(body).error());
     const api::ArnWatch arns;
     auto parsed = served.operation->parse(*body, context);
-    if (!parsed || (options_.regions != nullptr && options_.regions->is_between_regions(request, **parsed))) return parsed;
+    if (!parsed) return parsed;
+    if (options_.regions != nullptr && options_.regions->is_between_regions(request, **parsed)) {
+      cleaned.clear();  // the source region checks the signature of the body, and the server adds no field to a restore
+      return parsed;
+    }
     const auto local = check_arns_are_local(arns);
     return local ? parsed : api::Failure(local.error());
   }();
   // Its buffers are several times what it read: not kept until somebody sends the next body.
   if (request.body.size() > kParserKeptBytes) parser = std::make_unique<api::json::Parser>();
+  if (result && !cleaned.empty()) {
+    free_body(request.body);
+    request.body = std::move(cleaned);
+  }
   return result;
 }
 

@@ -23,7 +23,14 @@ class BodyParser {
   explicit BodyParser(const GatewayOptions& options);
 
   static api::Result<void> unpack_body(Exchange& exchange);
-  api::Result<api::RequestPtr> parse(Exchange& exchange, const ServedOperation& served);
+  // Also removes the fields that no client may send from the body, since other nodes parse it again.
+  api::Result<api::RequestPtr> parse_from_client(Exchange& exchange, const ServedOperation& served) {
+    return parse_body(exchange, served, true);
+  }
+  // For a body that parse_from_client() has accepted, and to which the server has added a field.
+  api::Result<api::RequestPtr> parse(Exchange& exchange, const ServedOperation& served) {
+    return parse_body(exchange, served, false);
+  }
   // Returns the error if the body is no JSON. REQUIRES: the body is small, because this charges nothing.
   std::optional<api::Error> find_syntax_error(Exchange& exchange);
   // The region in which a request is authorized and served, on every route.
@@ -33,7 +40,8 @@ class BodyParser {
  private:
   static api::Result<void> charge_body(Exchange& exchange, uint64_t& parsing_bytes);
   api::RequestPtr parse_directly(Exchange& exchange, const ServedOperation& served);
-  api::Result<api::RequestPtr> parse_charged(Exchange& exchange, const ServedOperation& served);
+  api::Result<api::RequestPtr> parse_body(Exchange& exchange, const ServedOperation& served, bool is_from_client);
+  api::Result<api::RequestPtr> parse_charged(Exchange& exchange, const ServedOperation& served, bool is_from_client);
 
   const GatewayOptions& options_;
   std::vector<std::unique_ptr<api::json::Parser>> parsers_;  // by Exchange::worker()

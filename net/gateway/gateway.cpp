@@ -226,7 +226,7 @@ void Gateway::handle_call(Exchange exchange) {
   if (*caller) exchange.user() = (*caller)->arn;
   if (auto unpacked = BodyParser::unpack_body(exchange); !unpacked)
     return responder_.error(std::move(exchange), &served, unpacked.error());
-  auto request = parser_.parse(exchange, served);
+  auto request = parser_.parse_from_client(exchange, served);
   if (!request) return responder_.error(std::move(exchange), &served, request.error());
   if (!*caller) return execute(std::move(exchange), served, std::move(request).value(), start, nullptr);
   authorize_and_execute(std::move(exchange), served, *caller, std::move(request).value(), start, false);

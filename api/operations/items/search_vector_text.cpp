@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/foreign_fields.h"
 #include "api/operations/items/search_vectors.h"
 #include "model/limits.h"
 #include "model/vector_index.h"
@@ -68,7 +69,7 @@ RequestPtr SearchVectors::parse_directly(json::Parser& parser, std::string_view 
   if (before.empty() || !take_search_vector(after, vector) || before.size() + after.size() > kOtherSearchFieldsBytesMax)
     return nullptr;
   const auto body = parser.parse(std::string(before).append(R"(:[{"N":"0"}])").append(after));
-  if (!body) return nullptr;
+  if (!body || has_foreign_top_field(input(), *body)) return nullptr;
   const auto request = parse(*body, context);
   if (!request) return nullptr;
   // Nobody else has the request yet.
