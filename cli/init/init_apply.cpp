@@ -104,6 +104,14 @@ std::vector<std::string> warnings_for_server(ClusterApi& api, const InitPlan& pl
   return warnings;
 }
 
+// Only a server without --auth on accepts a wrong signature. The access key stays, since it may choose the database.
+bool may_enforce_policies(Server server) {
+  server.temporary_credentials = nullptr;
+  if (server.credentials.access_key.empty()) server.credentials.access_key = kAccessKeyDefault;
+  server.credentials.secret_key += "-wrong";
+  return server.is_aws || !ServiceClient(server).call("ListTables", R"({"Limit":1})");
+}
+
 model::Result<std::vector<std::string>, std::string> project_differences(ClusterApi& api, const InitPlan& plan) {
   std::vector<std::string> lines;
   for (const InitTable& planned : plan.tables) {
@@ -116,6 +124,7 @@ model::Result<std::vector<std::string>, std::string> project_differences(Cluster
     }
     const TableDifferences differences = compare_table(planned.definition, *state);
     for (const TableStep& step : differences.steps) add("would have " + step.result);
+    for (const TableStep& step : missing_policy_steps(api, planned.definition, *state)) add("would have " + step.result);
     std::ranges::for_each(differences.other, add);
     if (const std::string text = unloaded_items_text(api, planned); !text.empty()) add(text);
   }
@@ -157,6 +166,10 @@ int apply_project(const InitCommand& command, const InitPlan& plan, const std::m
   spdlog::set_level(spdlog::level::off);  // the loader would repeat the remarks, on stdout
   ProjectReport report(command.json);
   ServiceClient api(*server);
+  if (const auto checked = check_planned_policies(plan); !checked && may_enforce_policies(*server)) {
+    report.failed("", checked.error());
+    return report.finish(origin_url(server->endpoints.front()));
+  }
   for (const std::string& warning : warnings_for_server(api, plan)) report.warn("", warning);
   for (const InitTable& planned : plan.tables) {
     const TableDefinition& table = planned.definition;

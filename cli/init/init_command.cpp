@@ -11,6 +11,7 @@
 #include "cli/init/init_apply.h"
 #include "server/init/init_plan.h"
 #include "server/init/table_loader.h"
+#include "server/init/table_policies.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -28,6 +29,8 @@ std::string preview_text(const PreviewedTable& previewed) {
   text += table_summary(state_of_definition(table));
   const auto add = [&](std::string_view label, const std::string& value) { text += summary_line(label, value); };
   for (const TemplateNode& tag : request["Tags"].elements) add("tag", tag["Key"].text + "=" + tag["Value"].text);
+  add("table policy", policy_of(table, api::PolicyOwner::kTable).empty() ? "" : "yes");
+  add("stream policy", table.stream_policy.empty() ? "" : "yes");
   add("also known as", fmt::format("{}", fmt::join(table.aliases, ", ")));
   add("ignored", fmt::format("{}", fmt::join(table.ignored, ", ")));
   for (size_t i = 0; i < previewed.items.size(); ++i)
@@ -51,6 +54,7 @@ std::string preview_json(const std::vector<PreviewedTable>& tables, const std::v
     out.key("CreateTable").raw(request_json(table.request));
     if (!table.time_to_live.is_null()) out.key("UpdateTimeToLive").raw(request_json(table.time_to_live));
     if (!table.recovery.is_null()) out.key("UpdateContinuousBackups").raw(request_json(table.recovery));
+    if (!table.stream_policy.empty()) out.key("stream_policy").string(table.stream_policy);
     write_texts("aliases", table.aliases);
     write_texts("ignored", table.ignored);
     out.key("data_files").begin_array();

@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/json_fields.h"
 #include "api/validation.h"
 #include "consumers/trigger_list.h"
 #include "consumers/trigger_rules.h"
 #include "consumers/trigger_start.h"
 #include "server/init/table_calls.h"
+#include "server/init/table_policies.h"
 
 namespace stator::server {
 namespace {
@@ -27,9 +29,30 @@ auto trigger_failure(const api::Trigger& trigger, const std::string& why) {
   return model::Failure("the trigger " + trigger.name + ": " + why);
 }
 
-}  // namespace
+bool has_stored_policy(client::ClusterApi& api, const std::string& arn, const std::string& policy, api::PolicyOwner owner) {
+  const auto request = TemplateNode::of_members({{"ResourceArn", TemplateNode::of_text(arn)}});
+  const auto response = api.call("GetResourcePolicy", request_json(request));
+  api::json::Parser parser;
+  const auto body = parser.parse(response ? *response : "{}");
+  const auto wanted = api::canonical_policy(policy, owner);
+  return body && wanted && api::json::text_field(*body, "Policy") == *wanted;
+}
 
-void update_existing_table(client::ClusterApi& api, const TableDefinition& table, const InitTarget& target) {
+model::Result<void, std::string> update_policies(client::ClusterApi& api, const TableDefinition& table, InitObserver& observer) {
+  if (policy_of(table, api::PolicyOwner::kTable).empty() && table.stream_policy.empty()) return {};
+  const auto failed = [&](const api::ServiceError& error) {
+    return model::Failure(table.origin + ": a resource policy of " + table.name + " cannot be applied: " + error.message);
+  };
+  const auto state = read_table_state(api, table.name);
+  if (!state) return failed(state.error());
+  for (const TableStep& step : missing_policy_steps(api, table, *state)) {
+    if (const auto done = api.call(step.operation, step.request); !done) return failed(done.error());
+    observer.changed(table.name, step.result);
+  }
+  return {};
+}
+
+void update_settings(client::ClusterApi& api, const TableDefinition& table, const InitTarget& target) {
   InitObserver& observer = target.observer;
   const auto state = read_table_state(api, table.name);
   if (!state) return observer.failed(table.name, "it cannot be compared with its definition: " + state.error().message);
@@ -42,12 +65,43 @@ void update_existing_table(client::ClusterApi& api, const TableDefinition& table
     (void)await_settled_table(api, table.name, retry);  // if the table is still busy, the refusal says so
     if (const auto done = api.call(step.operation, step.request)) {
       observer.changed(table.name, step.result);
+      // A new stream must not wait for its policy while indexes are built. The caller reports a failure.
+      (void)update_policies(api, table, observer);
     } else if (is_step_still_needed(api, table, step)) {
       observer.failed(table.name, "has not " + step.result + ": " + done.error().message + "; `stator init` tries again");
     }
   }
   if (const auto settled = await_settled_table(api, table.name, retry); settled && !*settled)
     observer.warn(table.name, "an index is still being built; see `stator table describe " + table.name + "`");
+}
+
+}  // namespace
+
+model::Result<void, std::string> update_existing_table(client::ClusterApi& api, const TableDefinition& table,
+                                                       const InitTarget& target) {
+  update_settings(api, table, target);
+  return update_policies(api, table, target.observer);
+}
+
+TableStep policy_step(const TableDefinition& table, api::PolicyOwner owner, const std::string& arn) {
+  // CreateTable asks for no confirmation either, and the user root can always remove a policy.
+  const auto request = TemplateNode::of_members({{"ResourceArn", TemplateNode::of_text(arn)},
+                                                 {"Policy", TemplateNode::of_text(policy_of(table, owner))},
+                                                 {"ConfirmRemoveSelfResourceAccess", boolean_node(true)}});
+  return {"PutResourcePolicy", request_json(request), "set " + policy_title(owner)};
+}
+
+std::vector<TableStep> missing_policy_steps(client::ClusterApi& api, const TableDefinition& table, const TableState& state) {
+  std::vector<TableStep> steps;
+  const TableState wanted = state_of_definition(table);
+  if (state.keys_of(state.table) != wanted.keys_of(wanted.table)) return steps;  // it may be another project's table
+  for (const api::PolicyOwner owner : {api::PolicyOwner::kTable, api::PolicyOwner::kStream}) {
+    const bool is_of_table = owner == api::PolicyOwner::kTable;
+    if (policy_of(table, owner).empty() || (!is_of_table && state.stream().empty())) continue;
+    const std::string& arn = state.table[is_of_table ? "TableArn" : "LatestStreamArn"].text;
+    if (!has_stored_policy(api, arn, policy_of(table, owner), owner)) steps.push_back(policy_step(table, owner, arn));
+  }
+  return steps;
 }
 
 api::Trigger updated_trigger(api::Trigger planned, const api::Trigger& stored) {
@@ -92,6 +146,15 @@ model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const 
                                               "make the same change there (in a local cluster, with `stator cluster start "
                                               "--init-function NAME=URL` for all functions) and restart");
     }
+  }
+  return {};
+}
+
+model::Result<void, std::string> check_planned_policies(const InitPlan& plan) {
+  for (const InitTable& planned : plan.tables) {
+    const TableDefinition& table = planned.definition;
+    if (!table.policy_error.empty())
+      return model::Failure(table.policy_error + " (with --auth on, the table " + table.name + " needs its resource policy)");
   }
   return {};
 }

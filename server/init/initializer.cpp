@@ -206,6 +206,11 @@ model::Result<uint64_t, std::string> fill_table(client::ClusterApi& api, const I
   const auto description = await_status(api, load.arn, target, [](const std::string& status) { return status != "CREATING"; });
   if (!description) return failed_here(description.error());
   if (description->keys.empty()) return failed_here("the table was deleted while it was loaded");
+  // Clients can read the stream during the load. The table's own policy came with CreateTable.
+  if (!table.stream_policy.empty()) {
+    const TableStep step = policy_step(table, api::PolicyOwner::kStream, description->latest_stream);
+    if (const auto done = api.call(step.operation, step.request); !done) return failed_here(done.error().message);
+  }
   auto items = load_data_files(api, planned, load.arn, *description, target.stop,
                                target.before_load ? target.before_load(planned) : nullptr);
   if (!items) return items;
@@ -312,7 +317,7 @@ InitResult initialize_table(client::ClusterApi& api, const InitTable& planned, c
       target.observer.warn(table.name, fmt::format("an earlier release has not finished loading the table, so it is left as it "
                                                    "is; delete it to load it again, or remove its tags {} and {}",
                                                    model::kLoadingTag, kThrottlingTag));
-    if (*claim == InitClaim::kComplete) update_existing_table(api, table, target);
+    if (*claim == InitClaim::kComplete) return update_existing_table(api, table, target);
     if (*claim != InitClaim::kCreated) return {};
     const auto items = fill_and_open(api, planned, load, target);
     if (items) return finish_loaded_table(api, table, *items, target);

@@ -12,6 +12,7 @@ namespace {
 std::string source_of_seed(const InitTable& planned) {
   const TableDefinition& table = planned.definition;
   std::string source = request_json(table.request) + request_json(table.time_to_live) + request_json(table.recovery);
+  source += table.stream_policy;
   for (const std::string& file : planned.data_files) source += '\0' + file;
   return source;
 }
@@ -82,6 +83,7 @@ bool LoadedSeeds::restore(client::ClusterApi& api, const InitTable& planned, See
     keys.insert(due->second);
   constexpr size_t kWritesWorthNewTable = 200;
   if (!seed.has_all_items || keys.size() > seed.items.size() + kWritesWorthNewTable) return false;
+  if (!table.stream_policy.empty()) return false;  // the stream that replaces it would have no policy
   if (has_stream && !end_stream_for_renewal(api, table.name, changes, seed, stop)) return false;
   const auto description = client::describe_table(api, table.name);
   // Recovery begins again, or the next test could restore what this one wrote.

@@ -22,9 +22,9 @@ std::string distinguishing_folder(const ServiceTable& own, const std::vector<Ser
 
 bool have_same_settings(const TableDefinition& first, const TableDefinition& second) {
   const auto requests = [](const TableDefinition& one) {
-    return request_json(one.request) + request_json(one.time_to_live) + request_json(one.recovery);
+    return request_json(one.request) + request_json(one.time_to_live) + request_json(one.recovery) + one.stream_policy;
   };
-  return requests(first) == requests(second);
+  return requests(first) == requests(second) && first.policy_error.empty() == second.policy_error.empty();
 }
 
 std::vector<std::string> qualify_shared_ids(const std::vector<ServiceTable>& tables) {

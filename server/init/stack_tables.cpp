@@ -8,6 +8,7 @@
 
 #include "model/text.h"
 #include "server/init/stream_functions.h"
+#include "server/init/table_policies.h"
 #include "server/settings/config.h"
 
 namespace stator::server {
@@ -17,10 +18,9 @@ using StackResult = model::Result<void, std::string>;
 
 constexpr int kNestedStacksDepthMax = 8;
 
-// They name keys, streams, buckets, principals or regions of an AWS account, or scale a global table.
-constexpr std::array<std::string_view, 12> kIgnoredProperties{
+// They name keys, streams, buckets or regions of an AWS account, or scale a global table.
+constexpr std::array<std::string_view, 11> kIgnoredProperties{
     "SSESpecification",
-    "ResourcePolicy",
     "KinesisStreamSpecification",
     "ContributorInsightsSpecification",
     "ImportSourceSpecification",
@@ -69,10 +69,37 @@ void remove_ignored(TemplateNode& node, std::vector<std::string>& ignored) {
   for (TemplateNode& element : node.elements) remove_ignored(element, ignored);
 }
 
-// A global table, which is what the CDK's TableV2 makes, has these settings in each replica. The CDK lists its own region last.
-void take_replica_settings(TemplateNode& table) {
+// The CDK lists its own region last.
+const TemplateNode& last_replica(const TemplateNode& table) {
   const TemplateNode& replicas = table["Replicas"];
-  const TemplateNode replica = replicas.is_list() && !replicas.elements.empty() ? replicas.elements.back() : replicas;
+  return replicas.is_list() && !replicas.elements.empty() ? replicas.elements.back() : replicas;
+}
+
+bool mentions_policy(const TemplateNode& node) {
+  return std::ranges::contains(node.names, "ResourcePolicy") || std::ranges::any_of(node.elements, mentions_policy);
+}
+
+// `holder` is the table, its stream's specification, or a replica's part for either. Returns null if it has no policy.
+TemplateNode policy_document_in(const TemplateNode& holder) {
+  const TemplateNode& policy = holder["ResourcePolicy"];
+  if (policy.is_null() || !policy["PolicyDocument"].is_null()) return policy["PolicyDocument"];
+  return TemplateNode::unresolved("ResourcePolicy lacks PolicyDocument", policy.place);
+}
+
+void add_stack_policies(TableDefinition& table, const TemplateNode& properties, TemplateContext& context) {
+  const TemplateNode& replica = last_replica(properties);
+  const auto add = [&](api::PolicyOwner owner, const TemplateNode& of_table, const TemplateNode& of_replica) {
+    const TemplateNode document = policy_document_in(of_replica["ResourcePolicy"].is_null() ? of_table : of_replica);
+    if (!document.is_null()) add_policy(table, owner, document, context);
+  };
+  add(api::PolicyOwner::kTable, properties, replica);
+  if (!replica.is_unresolved())
+    add(api::PolicyOwner::kStream, properties["StreamSpecification"], replica["ReplicaStreamSpecification"]);
+}
+
+// A global table, which is what the CDK's TableV2 makes, has these settings in each replica.
+void take_replica_settings(TemplateNode& table) {
+  const TemplateNode replica = last_replica(table);
   if (!replica.is_map()) return;
   for (const std::string_view name : {"Tags", "TableClass", "DeletionProtectionEnabled", "PointInTimeRecoverySpecification"}) {
     if (!replica[name].is_null()) table.set(name, replica[name]);
@@ -201,17 +228,22 @@ class StackReader {
       take_replica_settings(properties);
       properties.set("BillingMode", TemplateNode::of_text("PAY_PER_REQUEST"));
     }
+    // Without a mention, a replica that cannot be resolved hides no policy.
+    const TemplateNode with_policies = mentions_policy(resource) || mentions_policy(properties) ? properties : TemplateNode();
+    properties.set("ResourcePolicy", {});
     std::vector<std::string> ignored;
     remove_ignored(properties, ignored);
     remove_unresolved_tags(properties);
     if (TemplateNode stream = properties["StreamSpecification"]; stream.is_map()) {
       if (!stream["Tags"].is_null()) ignored.emplace_back("StreamSpecification.Tags");
       stream.set("Tags", {});
+      stream.set("ResourcePolicy", {});
       if (stream["StreamEnabled"].is_null()) stream.set("StreamEnabled", TemplateNode::of_text("true"));
       properties.set("StreamSpecification", stream["StreamEnabled"].text == "false" ? TemplateNode() : stream);
     }
     auto table = define_table(std::move(properties), resource.place, context_);
     if (!table) return table;
+    add_stack_policies(*table, with_policies, context_);
     table->ignored = std::move(ignored);
     for (const std::string& alias : {id, construct_name(id, resource)}) {
       if (!alias.empty() && alias != table->name) table->aliases.push_back(alias);

@@ -17,6 +17,8 @@ struct TableDefinition {
   TemplateNode request;                 // of CreateTable, which accepts it
   TemplateNode time_to_live;            // the request of UpdateTimeToLive; null: none
   TemplateNode recovery;                // the request of UpdateContinuousBackups; null: none
+  std::string stream_policy;            // as JSON; empty: none. The table's own is in `request`
+  std::string policy_error;             // why a policy that is meant for the table or its stream is missing here
   std::vector<std::string> ignored;     // properties that need an AWS account, by name
   bool has_own_items = false;           // the file that defines it is a data file too
   bool is_named_by_id = false;          // it has no TableName, so its logical id serves as one

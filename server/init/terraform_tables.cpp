@@ -1,4 +1,5 @@
-// Sources: Terraform's "JSON Output Format", and the AWS provider's page on aws_dynamodb_table.
+// Sources: Terraform's "JSON Output Format", and the AWS provider's pages on aws_dynamodb_table and
+// aws_dynamodb_resource_policy.
 //
 // A plan calls an argument unknown if it depends on another resource, but also if it was left out and AWS chooses it. So an
 // unknown value is an error only where the table cannot do without it.
@@ -11,8 +12,10 @@
 #include <map>
 #include <set>
 
+#include "api/arn.h"
 #include "model/text.h"
 #include "server/init/shared_ids.h"
+#include "server/init/table_policies.h"
 #include "server/init/table_steps.h"
 #include "server/output/terminal.h"
 
@@ -248,6 +251,63 @@ bool lacks_restored_keys(const TerraformValue& table) {
   return table.known["attribute"].elements.empty() && std::ranges::any_of(kSources, is_given);
 }
 
+// The resources of the type aws_dynamodb_resource_policy. Each names its table or stream by an ARN.
+class TerraformPolicies {
+ public:
+  static constexpr std::string_view kType = "aws_dynamodb_resource_policy";
+
+  explicit TerraformPolicies(TemplateContext& context) : context_(context) {}
+
+  void add(const TerraformValue& resource, TemplatePlace place) {
+    const TemplateNode arn = argument(resource["resource_arn"], place);
+    const auto parsed = api::parse_table_arn(arn.text);
+    if (arn.is_unresolved() || !parsed) {
+      // It may belong to any table.
+      const std::string why = resource.path + ".resource_arn is not the ARN of a table or a stream";
+      if (unplaced_.is_null()) unplaced_ = arn.is_unresolved() ? arn : TemplateNode::unresolved(why, place);
+      return;
+    }
+    const auto owner = parsed->is_table() ? api::PolicyOwner::kTable : api::PolicyOwner::kStream;
+    by_table_.emplace(parsed->table, Policy{resource.path, arn.text, owner, argument(resource["policy"], place)});
+  }
+
+  // `arn` is the table's, which tells tables of one name apart. It is empty in the plan of a new table.
+  void apply(TableDefinition& table, const std::string& arn) {
+    if (!unplaced_.is_null()) add_policy(table, api::PolicyOwner::kTable, unplaced_, context_);
+    for (auto [entry, end] = by_table_.equal_range(table.name); entry != end; ++entry) {
+      Policy& policy = entry->second;
+      if (!context_.charge(policy.document.cost(), policy.document.place)) return;
+      if (!policy.arn.starts_with(arn)) continue;
+      add_policy(table, policy.owner, policy.document, context_);
+      policy.is_used = true;
+    }
+  }
+
+  void warn_of_unused() {
+    for (const auto& [table, policy] : by_table_) {
+      if (!policy.is_used) context_.warn(policy.document.place, policy.address + " is ignored: its table is not in this file");
+    }
+  }
+
+ private:
+  struct Policy {
+    std::string address;
+    std::string arn;
+    api::PolicyOwner owner;
+    TemplateNode document;
+    bool is_used = false;
+  };
+
+  TemplateNode argument(const TerraformValue& value, TemplatePlace place) {
+    if (!value.is_unknown()) return TemplateNode::of_text(value.known.text, place);
+    return context_.require(value.path, value.path + ", which is not known until the plan is applied", place);
+  }
+
+  TemplateContext& context_;
+  std::multimap<std::string, Policy> by_table_;
+  TemplateNode unplaced_;  // unresolved if a policy's table is not known
+};
+
 // A name is unique only in a region and an account, and a plan can span several. Tables of one name become one.
 class TerraformTableList {
  public:
@@ -303,12 +363,19 @@ TableDefinitions read_terraform_tables(const TemplateNode& document, TemplateCon
     if (change["deposed"].is_null()) unknown[change["address"].text] = change["change"]["after_unknown"];
   }
   TerraformTableList tables(context);
+  const std::vector<TerraformResource> resources = terraform_resources(document);
+  TerraformPolicies policies(context);
+  for (const TerraformResource& resource : resources) {
+    if (resource.header["mode"].text == "managed" && resource.header["type"].text == TerraformPolicies::kType)
+      policies.add({resource.values, unknown[resource.address], resource.address}, resource.header.place);
+  }
   bool has_skipped = false;
-  for (const TerraformResource& resource : terraform_resources(document)) {
+  for (const TerraformResource& resource : resources) {
     const std::string& type = resource.header["type"].text;
     if (resource.header["mode"].text != "managed" || !type.starts_with("aws_dynamodb_")) continue;
+    if (type == TerraformPolicies::kType) continue;
     if (type != "aws_dynamodb_table") {
-      context.warn(resource.header.place, resource.address + " is ignored: only aws_dynamodb_table is read");
+      context.warn(resource.header.place, resource.address + " is ignored: only tables and their resource policies are read");
       continue;
     }
     if (!resource.values.is_map()) {
@@ -323,6 +390,7 @@ TableDefinitions read_terraform_tables(const TemplateNode& document, TemplateCon
       continue;
     }
     auto table = TerraformTable(values, context).define();
+    if (table) policies.apply(*table, resource.values["arn"].text);
     if (!context.charge(resource.header["name"].cost() + resource.address.size(), resource.header.place))
       return model::Failure(context.message(context.overrun()));
     if (!table) return model::Failure(table.error());
@@ -331,6 +399,7 @@ TableDefinitions read_terraform_tables(const TemplateNode& document, TemplateCon
     table->aliases = names_in_address(resource);
     if (auto added = tables.add(std::move(*table), values); !added) return model::Failure(added.error());
   }
+  policies.warn_of_unused();
   if (tables.empty() && !has_skipped) context.warn({document.place.file}, kNoTerraformTable);
   return tables.take();
 }

@@ -77,6 +77,13 @@ bool has_running_transfer(const cluster::ClusterState* state) {
   return found;
 }
 
+model::Result<InitPlan, std::string> read_server_plan(const InitConfig& init, bool enforces_policies) {
+  auto plan = read_init_plan(init, environment_variable);
+  if (!plan || !enforces_policies) return plan;
+  if (const auto checked = check_planned_policies(*plan); !checked) return model::Failure(checked.error());
+  return plan;
+}
+
 client::Connect connect_in_process(net::Dispatcher& node, const std::string& region) {
   return [&node, region](std::stop_token stop) { return std::make_unique<client::NodeApi>(node, std::move(stop), region); };
 }
@@ -87,6 +94,7 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
     : dev_(config.dev),
       delays_statuses_(config.delay_transient_statuses),
       in_cluster_(config.cluster.has_value()),
+      enforces_policies_(config.access.auth),
       undoes_changes_(config.dev && config.in_memory && config.region.name.empty()),
       throttling_(config.throttling),
       stream_retention_micros_(uint64_t{config.stream_retention_s} * 1'000'000),
@@ -105,7 +113,7 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
 }
 
 model::Result<std::unique_ptr<TestServices>, std::string> TestServices::open(const ServeConfig& config) {
-  auto plan = config.init.path.empty() ? InitPlan() : read_init_plan(config.init, environment_variable);
+  auto plan = config.init.path.empty() ? InitPlan() : read_server_plan(config.init, config.access.auth);
   const bool had_data = !config.in_memory && ::access((config.data_dir + "/FORMAT").c_str(), F_OK) == 0;
   if (!plan && !had_data && !config.cluster && !environment_variable(kInitIsOptionalVariable))
     return model::Failure("init: " + plan.error());
@@ -240,7 +248,7 @@ void TestServices::reset(net::AdminDone done) {
 
 model::Result<std::set<std::string>, std::string> TestServices::refresh_plan(const std::stop_token& stop) {
   if (!init_.path.empty() && (plan_.tables.empty() || plan_.inputs.may_have_changed())) {
-    auto plan = read_init_plan(init_, environment_variable);
+    auto plan = read_server_plan(init_, enforces_policies_);
     if (plan) {
       for (const std::string& warning : plan->warnings) {
         if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", warning);

@@ -74,6 +74,7 @@ class TestServices {
   const bool dev_;
   const bool delays_statuses_;
   const bool in_cluster_;
+  const bool enforces_policies_;
   const bool undoes_changes_;  // otherwise a reset creates all tables again
   const model::ThrottlingMode throttling_;
   const uint64_t stream_retention_micros_;
