@@ -7,6 +7,7 @@ x-settings: &settings
   STATOR_METRICS_TOKEN_FILE: /run/secrets/metrics-token
   STATOR_ARCHIVE: /var/lib/stator-shared/archive
   STATOR_S3_ENDPOINT: file:///var/lib/stator-shared/s3
+  STATOR_TRUSTED_PROXIES: &endpoint-address 10.213.87.2
 
 x-node: &node
   image: stator
@@ -51,6 +52,7 @@ services:
     environment: {FOLLOW_DNS: "1", BIND_ADDRESS: 0.0.0.0}
     volumes: ["./haproxy.cfg:/run/config/haproxy.cfg:ro"]
     ports: ["127.0.0.1:8000:8000"]
+    networks: {default: {ipv4_address: *endpoint-address}}
     depends_on: [stator-1, stator-2, stator-3]
     restart: unless-stopped
 
@@ -64,6 +66,12 @@ services:
     secrets: [metrics-token]
     ports: ["127.0.0.1:9090:9090"]
     restart: unless-stopped
+
+# The nodes believe only the endpoint about a client's address, so it has a fixed one, outside the range of the others.
+networks:
+  default:
+    ipam:
+      config: [{subnet: 10.213.87.0/24, ip_range: 10.213.87.128/25, gateway: 10.213.87.1}]
 
 secrets:
   master-key:

@@ -184,6 +184,9 @@ HttpResponse Responder::refusal(Refusal reason) {
       refuse_with(api::service_unavailable("Too many requests are in memory", kRetryAfterMs).error);
       response.add_header("x-amz-retry-after", std::to_string(kRetryAfterMs));
       break;
+    case Refusal::kUntrustedProxy:
+      refuse_with(api::validation_error("The load balancer uses the PROXY protocol: add its address to --trusted-proxies").error);
+      break;
     default:  // no HTTP that the service would have seen: an answer for whoever debugs a client
       response.content_type = "text/plain";
       response.body = "The request cannot be read.\n";

@@ -15,6 +15,7 @@
 #include "net/http/body_memory.h"
 #include "net/http/source_header.h"
 #include "net/socket/input_age.h"
+#include "net/socket/proxy_header.h"
 
 namespace stator::net {
 namespace {
@@ -35,6 +36,7 @@ constexpr uint64_t kExchangeBytes = 4 * 1024;  // what a request costs before it
 constexpr size_t kBodyStep = 64 * 1024;        // the budget is asked in such steps while a body arrives
 constexpr size_t kSentSegmentsMax = 64;        // written segments kept in the list before it is cut
 constexpr auto kLingerTime = std::chrono::seconds(10);
+static_assert(kProxyHeaderBytesMax <= kReadBytesFirst, "the buffer does not grow before a request begins");
 
 size_t read_bytes_max(const HttpLimits& limits) {
   return std::max<size_t>(kReadBytesMax, limits.head_bytes_max + kReadBytesFirst);
@@ -54,15 +56,18 @@ void or_close(HttpConnection& connection, Step step) {
 
 }  // namespace
 
-HttpConnection::HttpConnection(HttpWorker& worker, StreamSocket socket)
+HttpConnection::HttpConnection(HttpWorker& worker, StreamSocket socket, std::string client)
     : worker_(worker),
       socket_(std::move(socket)),
+      source_(std::move(client)),
       parser_(worker.limits()),
       in_charge_(worker.shared().budget),
       out_charge_(worker.shared().budget) {
+  if (!source_.empty()) return;
   error_code gone;
-  const asio::ip::tcp::endpoint client = socket_.tcp().remote_endpoint(gone);
-  if (!gone) source_ = client.address().to_string();
+  const asio::ip::tcp::endpoint peer = socket_.tcp().remote_endpoint(gone);
+  if (!gone) source_ = peer.address().to_string();
+  awaits_proxy_header_ = is_from_proxy_ = !socket_.is_secure() && is_trusted_proxy(worker.shared().proxies, source_);
 }
 
 void HttpConnection::start() {
@@ -157,6 +162,7 @@ void HttpConnection::on_end_of_input() {
 // Takes one step on the bytes that are there; false where it needs more.
 bool HttpConnection::step() {
   if (incoming_ == nullptr) {
+    if (awaits_proxy_header_ && !take_proxy_header()) return false;
     // RFC 9112 2.2: empty lines before a request are to be ignored.
     while (in_begin_ < in_end_ && (in_[in_begin_] == '\r' || in_[in_begin_] == '\n')) ++in_begin_;
     if (in_begin_ == in_end_) return false;
@@ -167,7 +173,12 @@ bool HttpConnection::step() {
   in_begin_ = in_end_ - bytes.size();
   switch (status) {
     case RequestParser::Status::kRefused:
-      refuse(parser_.refusal());
+      if (has_untrusted_proxy_header()) {
+        log_refused_proxy_header(source_, false);
+        refuse(Refusal::kUntrustedProxy);
+      } else {
+        refuse(parser_.refusal());
+      }
       return false;
     case RequestParser::Status::kHead: {
       if (!on_head()) return false;
@@ -185,6 +196,29 @@ bool HttpConnection::step() {
       return true;
   }
   return false;
+}
+
+// Returns whether the requests can be read.
+bool HttpConnection::take_proxy_header() {
+  ProxyHeader header = parse_proxy_header({in_.data() + in_begin_, in_end_ - in_begin_});
+  if (header.status == ProxyHeader::Status::kIncomplete) return false;
+  awaits_proxy_header_ = false;
+  if (header.status == ProxyHeader::Status::kInvalid) {
+    log_refused_proxy_header(source_, true);
+    refuse(Refusal::kMalformed);
+    return false;
+  }
+  in_begin_ += header.size;
+  if (header.client.empty()) return true;
+  worker_.shared().clients.add(header.client);
+  worker_.shared().clients.remove(std::exchange(source_, std::move(header.client)));
+  return true;
+}
+
+// A header is no HTTP, so the parser refuses it in any case. This only finds the cause.
+bool HttpConnection::has_untrusted_proxy_header() const {
+  if (is_from_proxy_ || socket_.is_secure()) return false;
+  return parse_proxy_header({in_.data(), in_end_}).status == ProxyHeader::Status::kValid;
 }
 
 void HttpConnection::begin_request() {
@@ -283,7 +317,7 @@ void HttpConnection::on_request() {
 }
 
 void HttpConnection::refuse(Refusal why) {
-  static constexpr std::array<uint16_t, 7> kStatus{400, 408, 413, 431, 501, 503, 505};
+  static constexpr std::array<uint16_t, 8> kStatus{400, 408, 413, 431, 501, 503, 505, 400};
   last_request_ = must_linger_ = true;
   in_begin_ = in_end_;
   if (incoming_ != nullptr) worker_.recycle(std::move(incoming_));

@@ -29,7 +29,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  HttpConnection(HttpWorker& worker, StreamSocket socket);
+  HttpConnection(HttpWorker& worker, StreamSocket socket, std::string client);
 
   void start();
   // The answer to the request in flight. Written by the next flush().
@@ -76,6 +76,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   void on_read(const boost::system::error_code& error, size_t bytes);
   void process();
   bool step();
+  bool take_proxy_header();
+  bool has_untrusted_proxy_header() const;
   void begin_request();
   bool on_head();
   void on_body_bytes();
@@ -99,6 +101,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   HttpWorker& worker_;
   StreamSocket socket_;
   std::string source_;  // the client's address; empty if it had already left
+  bool is_from_proxy_ = false;        // a trusted one, without TLS
+  bool awaits_proxy_header_ = false;  // only the first bytes can be one: later ones are the client's
   RequestParser parser_;
 
   std::vector<char> in_;  // [in_begin_, in_end_) is unread

@@ -40,7 +40,8 @@ size_t handshakes_max(const HttpLimits& limits) {
 std::unique_ptr<TlsHandshakes> new_handshakes(const HttpServerOptions& options) {
   if (!options.tls) return nullptr;
   const size_t pending_max = handshakes_max(options.limits);
-  return std::make_unique<TlsHandshakes>(options.tls, options.limits.handshake_deadline, pending_max, options.thread_name);
+  return std::make_unique<TlsHandshakes>(options.tls, options.limits.handshake_deadline, pending_max, options.proxies,
+                                         options.thread_name);
 }
 
 }  // namespace
@@ -75,7 +76,7 @@ class HttpServer::Impl {
   void on_handshake_ended();
   void refuse(tcp::socket socket);
   // Any thread: `descriptor` is the worker's now.
-  void hand_over(HttpWorker& worker, tcp protocol, int descriptor, std::unique_ptr<TlsStream> tls);
+  void hand_over(HttpWorker& worker, tcp protocol, int descriptor, std::unique_ptr<TlsStream> tls, std::string client);
   void close_acceptor();
 
   const std::shared_ptr<HttpShared> shared_;
@@ -98,6 +99,7 @@ HttpServer::Impl::Impl(const HttpServerOptions& options, HttpHandler& handler)
         STATOR_ASSERT(options.threads >= 1, "a server needs a thread");
         STATOR_ASSERT(options.threads == 1 || !options.limits.evicts, "the thread that accepts has all connections");
         shared_->limits = options.limits;
+        shared_->proxies = options.proxies;
         shared_->thread_name = options.thread_name;
         shared_->threads = options.threads;
         shared_->handler = &handler;
@@ -159,9 +161,12 @@ void HttpServer::Impl::refuse(tcp::socket socket) {
   socket.shutdown(tcp::socket::shutdown_send, ignored);
 }
 
-void HttpServer::Impl::hand_over(HttpWorker& worker, tcp protocol, int descriptor, std::unique_ptr<TlsStream> tls) {
+void HttpServer::Impl::hand_over(HttpWorker& worker, tcp protocol, int descriptor, std::unique_ptr<TlsStream> tls,
+                                 std::string client) {
   StreamSocket moved(tcp::socket(worker.io(), protocol, descriptor), std::move(tls));
-  asio::post(worker.io(), [&worker, moved = std::move(moved)]() mutable { worker.adopt(std::move(moved)); });
+  asio::post(worker.io(), [&worker, moved = std::move(moved), client = std::move(client)]() mutable {
+    worker.adopt(std::move(moved), std::move(client));
+  });
 }
 
 void HttpServer::Impl::on_accepted(tcp::socket socket) {
@@ -219,17 +224,17 @@ void HttpServer::Impl::admit(tcp::socket socket) {
   const auto forget = [shared = shared_] { shared->open_connections.fetch_sub(1, std::memory_order_relaxed); };
   if (handshakes_) {
     ++handshaking_;
-    handshakes_->begin(std::move(socket), [this, &worker, protocol, forget](int secured, std::unique_ptr<TlsStream> tls) {
-      tls == nullptr ? forget() : hand_over(worker, protocol, secured, std::move(tls));
+    auto done = [this, &worker, protocol, forget](int secured, std::unique_ptr<TlsStream> tls, std::string client) {
+      tls == nullptr ? forget() : hand_over(worker, protocol, secured, std::move(tls), std::move(client));
       post([this] { on_handshake_ended(); });
-    });
-    return;
+    };
+    return handshakes_->begin(std::move(socket), std::move(done));
   }
-  if (&worker == workers_.front().get()) return worker.adopt(StreamSocket(std::move(socket)));
+  if (&worker == workers_.front().get()) return worker.adopt(StreamSocket(std::move(socket)), {});
   // A socket belongs to one loop: taken from this one, given to the other.
   const int descriptor = error ? -1 : socket.release(error);
   if (error) return forget();
-  hand_over(worker, protocol, descriptor, nullptr);
+  hand_over(worker, protocol, descriptor, nullptr, {});
 }
 
 void HttpServer::Impl::close_acceptor() {

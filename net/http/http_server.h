@@ -20,6 +20,7 @@
 #include "net/http/http_message.h"
 #include "net/socket/listen_error.h"
 #include "net/socket/tls_context.h"
+#include "net/socket/trusted_proxies.h"
 
 namespace stator::net {
 
@@ -58,6 +59,7 @@ struct HttpServerOptions {
   HttpLimits limits;
   std::shared_ptr<TlsCredentials> tls;  // null: plain HTTP; else nothing but HTTPS
   std::shared_ptr<MemoryBudget> memory = nullptr;  // shared with the node; null: one of limits.memory_bytes_max
+  TrustedProxies proxies = {};                     // their connections may begin with a header of the PROXY protocol
 };
 
 // Why the server refuses a request that the handler has not seen.
@@ -69,6 +71,7 @@ enum class Refusal : uint8_t {
   kNotImplemented,  // 501: a transfer coding other than chunked
   kOverloaded,      // 503: no memory or connection for it now
   kVersion,         // 505
+  kUntrustedProxy,  // 400: a header of the PROXY protocol from an address that may not send one
 };
 
 class HttpHandler {

@@ -209,12 +209,12 @@ void HttpWorker::join() {
   if (side_) side_->join();
 }
 
-void HttpWorker::adopt(StreamSocket socket) {
+void HttpWorker::adopt(StreamSocket socket, std::string client) {
   if (stopping_ || draining_) {
     shared_->open_connections.fetch_sub(1, std::memory_order_relaxed);
     return socket.close();
   }
-  auto connection = std::make_shared<HttpConnection>(*this, std::move(socket));
+  auto connection = std::make_shared<HttpConnection>(*this, std::move(socket), std::move(client));
   connections_.insert(connection);
   shared_->clients.add(connection->source());
   connection->start();

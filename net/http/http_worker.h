@@ -71,6 +71,7 @@ struct ExchangeState {
 // What the io threads of one server share.
 struct HttpShared {
   HttpLimits limits;
+  TrustedProxies proxies;
   std::string thread_name;
   size_t threads = 1;  // without the side threads
   HttpHandler* handler = nullptr;
@@ -94,7 +95,8 @@ class HttpWorker {
   void join();
 
   // The rest: on the io thread.
-  void adopt(StreamSocket socket);
+  // `client` is the address that a trusted proxy has sent before the TLS handshake, or empty.
+  void adopt(StreamSocket socket, std::string client);
   void submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done);
   // An empty exchange for a request that begins; recycled ones first.
   std::unique_ptr<ExchangeState> new_exchange();

@@ -10,6 +10,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "net/socket/end_connection.h"
+#include "net/socket/proxy_header.h"
 
 namespace stator::net {
 namespace {
@@ -28,8 +29,10 @@ static_assert(kUseHttps.size() - kUseHttps.find("\r\n\r\n") - 4 == 120);
 
 class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> {
  public:
-  Handshake(asio::io_context& io, std::list<Handshake*>& pending, Tcp::socket socket, TlsContext context, Done done)
+  Handshake(asio::io_context& io, std::list<Handshake*>& pending, const TrustedProxies& proxies, Tcp::socket socket,
+            TlsContext context, Done done)
       : pending_(pending),
+        proxies_(proxies),
         place_(pending.insert(pending.end(), this)),
         socket_(std::move(socket)),
         timer_(io),
@@ -50,7 +53,7 @@ class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> 
     timer_.async_wait([self = shared_from_this()](const error_code& cancelled) {
       if (!cancelled) end_connection(self->socket_);  // whoever waits for it is told
     });
-    step();
+    read_proxy_header();
   }
 
  private:
@@ -58,16 +61,47 @@ class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> 
     if (place_ != pending_.end()) pending_.erase(std::exchange(place_, pending_.end()));
   }
 
+  void wait(Tcp::socket::wait_type what, void (Handshake::*next)()) {
+    socket_.async_wait(what, [self = shared_from_this(), next](const error_code& failed) {
+      if (failed || !self->socket_.is_open()) return self->give_up();
+      (*self.*next)();
+    });
+  }
+
+  // OpenSSL reads from the socket itself, so this peeks, and takes only the bytes of a header.
+  void read_proxy_header() {
+    using Status = ProxyHeader::Status;
+    error_code error;
+    const auto room = asio::buffer(buffer_) + header_bytes_;
+    const size_t seen = socket_.receive(room, Tcp::socket::message_peek, error);
+    if (error == asio::error::would_block) return wait(Tcp::socket::wait_read, &Handshake::read_proxy_header);
+    if (error) return give_up();
+    ProxyHeader header = parse_proxy_header({buffer_.data(), header_bytes_ + seen});
+    if (header.status == Status::kAbsent) return step();
+    if (header.status != Status::kIncomplete && !accepts(header)) return give_up();
+    const size_t wanted = header.status == Status::kValid ? header.size - header_bytes_ : seen;
+    if (socket_.receive(asio::buffer(room, wanted), 0, error) != wanted) return give_up();
+    header_bytes_ += wanted;
+    if (header.status == Status::kIncomplete) return wait(Tcp::socket::wait_read, &Handshake::read_proxy_header);
+    client_ = std::move(header.client);
+    step();
+  }
+
+  bool accepts(const ProxyHeader& header) const {
+    error_code gone;
+    const std::string peer = socket_.remote_endpoint(gone).address().to_string();
+    if (gone) return false;
+    const bool is_trusted = is_trusted_proxy(proxies_, peer);
+    if (is_trusted && header.status == ProxyHeader::Status::kValid) return true;
+    log_refused_proxy_header(peer, is_trusted);
+    return false;
+  }
+
   void step() {
     error_code error;
     tls_->handshake(error);
-    if (error == asio::error::would_block) {
-      const auto what = tls_->waits_to_write() ? Tcp::socket::wait_write : Tcp::socket::wait_read;
-      return socket_.async_wait(what, [self = shared_from_this()](const error_code& failed) {
-        if (failed || !self->socket_.is_open()) return self->give_up();
-        self->step();
-      });
-    }
+    if (error == asio::error::would_block)
+      return wait(tls_->waits_to_write() ? Tcp::socket::wait_write : Tcp::socket::wait_read, &Handshake::step);
     if (!error) return finish();
     if (!tls_->met_http()) {
       spdlog::debug("a client's TLS handshake failed: {}", error.message());
@@ -84,12 +118,12 @@ class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> 
     error_code error;
     const int descriptor = socket_.release(error);
     if (error) return give_up();
-    done_(descriptor, std::move(tls_));
+    done_(descriptor, std::move(tls_), std::move(client_));
   }
 
   // What it still sends is thrown away, so that the system does not reset the connection under the answer.
   void drain() {
-    socket_.async_read_some(asio::buffer(ignored_), [self = shared_from_this()](const error_code& error, size_t) {
+    socket_.async_read_some(asio::buffer(buffer_), [self = shared_from_this()](const error_code& error, size_t) {
       if (error) return self->give_up();
       self->drain();
     });
@@ -99,21 +133,29 @@ class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> 
     timer_.cancel();
     tls_.reset();
     end_connection(socket_);
-    done_(-1, nullptr);
+    done_(-1, nullptr, {});
   }
 
   std::list<Handshake*>& pending_;
+  const TrustedProxies& proxies_;
   std::list<Handshake*>::iterator place_;
   Tcp::socket socket_;
   asio::steady_timer timer_;
   std::unique_ptr<TlsStream> tls_;
   Done done_;
-  std::array<char, 4096> ignored_;
+  std::array<char, kProxyHeaderBytesMax> buffer_;
+  size_t header_bytes_ = 0;  // that have been taken from the socket into buffer_
+  std::string client_;
 };
 
 TlsHandshakes::TlsHandshakes(std::shared_ptr<TlsCredentials> credentials, std::chrono::milliseconds deadline, size_t pending_max,
-                             const std::string& thread_name)
-    : credentials_(std::move(credentials)), deadline_(deadline), pending_max_(pending_max), io_(1), work_(io_.get_executor()) {
+                             TrustedProxies proxies, const std::string& thread_name)
+    : credentials_(std::move(credentials)),
+      deadline_(deadline),
+      pending_max_(pending_max),
+      proxies_(std::move(proxies)),
+      io_(1),
+      work_(io_.get_executor()) {
   thread_ = std::thread([this, name = thread_name + "-tls"] {
     pthread_setname_np(pthread_self(), name.c_str());
     io_.run();
@@ -132,10 +174,11 @@ void TlsHandshakes::begin(Tcp::socket socket, Done done) {
   error_code error;
   const auto protocol = socket.local_endpoint(error).protocol();
   const int descriptor = error ? -1 : socket.release(error);
-  if (error) return done(-1, nullptr);
+  if (error) return done(-1, nullptr, {});
   asio::post(io_, [this, moved = Tcp::socket(io_, protocol, descriptor), done = std::move(done)]() mutable {
     if (pending_.size() >= pending_max_) pending_.front()->evict();
-    std::make_shared<Handshake>(io_, pending_, std::move(moved), credentials_->current(), std::move(done))->start(deadline_);
+    std::make_shared<Handshake>(io_, pending_, proxies_, std::move(moved), credentials_->current(), std::move(done))
+        ->start(deadline_);
   });
 }
 

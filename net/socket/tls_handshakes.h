@@ -15,6 +15,7 @@
 
 #include "net/socket/tls_context.h"
 #include "net/socket/tls_stream.h"
+#include "net/socket/trusted_proxies.h"
 
 namespace stator::net {
 
@@ -22,12 +23,12 @@ class TlsHandshakes {
  public:
   using Tcp = boost::asio::ip::tcp;
   // The connection's descriptor, which is the callee's now. `tls` null: it came to nothing, and there is none (-1). On the
-  // thread of the handshakes.
-  using Done = std::function<void(int descriptor, std::unique_ptr<TlsStream> tls)>;
+  // thread of the handshakes. `client` is the address that a trusted proxy has sent before the handshake, or empty.
+  using Done = std::function<void(int descriptor, std::unique_ptr<TlsStream> tls, std::string client)>;
 
   // If more than `pending_max` handshakes are under way, the oldest is given up.
   TlsHandshakes(std::shared_ptr<TlsCredentials> credentials, std::chrono::milliseconds deadline, size_t pending_max,
-                const std::string& thread_name);
+                TrustedProxies proxies, const std::string& thread_name);
   ~TlsHandshakes();  // stops
   TlsHandshakes(const TlsHandshakes&) = delete;
   TlsHandshakes& operator=(const TlsHandshakes&) = delete;
@@ -42,6 +43,7 @@ class TlsHandshakes {
   const std::shared_ptr<TlsCredentials> credentials_;
   const std::chrono::milliseconds deadline_;
   const size_t pending_max_;
+  const TrustedProxies proxies_;
   std::list<Handshake*> pending_;  // the oldest first; belongs to the thread, and outlives io_, which owns the handshakes
   boost::asio::io_context io_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;

@@ -81,6 +81,7 @@ model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(cons
     options.limits = limits;
     options.memory = memory;
     options.tls = tls;
+    options.proxies = config.security.trusted_proxies;
     return net::HttpServer::start(options, gateway);
   };
   const bool fixed = config.port_given || config.cluster;

@@ -58,6 +58,17 @@ std::string set_origins(std::vector<std::string>& origins, std::string_view text
   return {};
 }
 
+std::string set_trusted_proxies(SecurityConfig& config, std::string_view text) {
+  config.trusted_proxies.clear();
+  for (const std::string& one : model::comma_separated(text)) {
+    const auto network = model::parse_ip_network(one);
+    if (!network) return "'" + one + "' is neither an IP address nor a network, as in 10.0.0.5 or 10.0.1.0/24";
+    if (network->bits == 0) return "'" + one + "' would let every client choose its address: name only the load balancers";
+    config.trusted_proxies.push_back(*network);
+  }
+  return {};
+}
+
 std::string set_cluster_tls(SecurityConfig& config, std::string_view text) {
   for (const net::LinkTlsMode mode : {net::LinkTlsMode::kOff, net::LinkTlsMode::kOptional, net::LinkTlsMode::kRequired}) {
     if (text != word_of(mode)) continue;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "model/ip_address.h"
 #include "net/link/link_tls.h"
 
 namespace stator::server {
@@ -28,6 +29,7 @@ struct SecurityConfig {
   std::string metrics_token_file;
   net::LinkTlsMode cluster_tls = net::LinkTlsMode::kOff;
   std::string cluster_certs;  // folder
+  std::vector<model::IpNetwork> trusted_proxies;
 
   const std::string& tls_key_file() const { return tls_key.empty() ? tls_cert : tls_key; }
 };
@@ -37,6 +39,7 @@ std::string set_master_key(SecurityConfig& config, std::string_view text);
 std::string set_encrypt_data(SecurityConfig& config, std::string_view text);
 // Those that browsers may call from, separated by commas; "*": all, as none does.
 std::string set_origins(std::vector<std::string>& origins, std::string_view text);
+std::string set_trusted_proxies(SecurityConfig& config, std::string_view text);
 std::string set_cluster_tls(SecurityConfig& config, std::string_view text);
 // Of one that is a file or a folder.
 std::string set_path(std::string& path, std::string_view text);

@@ -8,6 +8,7 @@
 
 #include "api/access/policy/timestamps.h"
 #include "api/json.h"
+#include "model/ip_address.h"
 #include "model/text.h"
 
 namespace stator::policy {
@@ -34,74 +35,6 @@ std::optional<double> read_date(std::string_view text) {
   const auto time = read_iso_time(text);
   const bool is_day_or_year = text.size() <= 4 || text.find_first_not_of("0123456789") == std::string_view::npos;
   return time && !is_day_or_year ? time : read_number(text);
-}
-
-// Four bytes.
-std::optional<std::string> read_ipv4(std::string_view text) {
-  std::string out;
-  for (int part = 0; part < 4; ++part) {
-    if (part != 0) {
-      if (!text.starts_with('.')) return std::nullopt;
-      text.remove_prefix(1);
-    }
-    const size_t before = text.size();
-    const auto value = model::take_number<uint8_t>(text);
-    if (!value || before - text.size() > 3) return std::nullopt;
-    out.push_back(static_cast<char>(*value));
-  }
-  return text.empty() ? std::optional(out) : std::nullopt;
-}
-
-// Sixteen bytes.
-std::optional<std::string> read_ipv6(std::string_view text) {
-  std::string out, tail;
-  bool shortened = false;
-  while (!text.empty()) {
-    if (text.starts_with("::")) {
-      if (shortened) return std::nullopt;
-      shortened = true;
-      text.remove_prefix(2);
-      continue;
-    }
-    if (text.front() == ':') {
-      if (out.empty() && tail.empty()) return std::nullopt;
-      text.remove_prefix(1);
-    }
-    std::string& part = shortened ? tail : out;
-    if (text.find('.') != std::string_view::npos && text.find(':') == std::string_view::npos) {
-      const auto last = read_ipv4(text);
-      if (!last) return std::nullopt;
-      part += *last;
-      break;
-    }
-    const size_t before = text.size();
-    const unsigned value = model::take_number<unsigned>(text, 16).value_or(0);
-    const size_t digits = before - text.size();
-    if (digits == 0 || digits > 4) return std::nullopt;
-    part.push_back(static_cast<char>(value >> 8));
-    part.push_back(static_cast<char>(value & 255));
-    if (!text.empty() && text.front() != ':') return std::nullopt;
-    if (text == ":") return std::nullopt;
-  }
-  if (out.size() + tail.size() > 16 || (!shortened && out.size() != 16) || (shortened && out.size() + tail.size() > 14))
-    return std::nullopt;
-  return out.append(16 - out.size() - tail.size(), '\0').append(tail);
-}
-
-// An IPv4 address that came over an IPv6 socket is one.
-std::optional<std::string> read_address(std::string_view text) {
-  auto address = text.find(':') == std::string_view::npos ? read_ipv4(text) : read_ipv6(text);
-  static constexpr std::string_view kMapped("\0\0\0\0\0\0\0\0\0\0\xFF\xFF", 12);
-  if (address && address->starts_with(kMapped)) address->erase(0, kMapped.size());
-  return address;
-}
-
-bool same_network(std::string_view a, std::string_view b, int bits) {
-  if (a.size() != b.size()) return false;
-  const auto whole = static_cast<size_t>(bits / 8);
-  if (a.substr(0, whole) != b.substr(0, whole)) return false;
-  const int rest = bits % 8;
-  return rest == 0 || (static_cast<uint8_t>(a[whole]) ^ static_cast<uint8_t>(b[whole])) >> (8 - rest) == 0;
 }
 
 bool take_prefix(std::string_view& text, std::string_view prefix) {
@@ -181,7 +114,7 @@ model::Result<Condition::Value, std::string> Condition::parse_value(const Operat
       return value;
     case Kind::kAddress: {
       const size_t slash = std::min(text.find('/'), text.size());
-      const auto address = read_address(std::string_view(text).substr(0, slash));
+      const auto address = model::parse_ip_address(std::string_view(text).substr(0, slash));
       if (!address) return wrong("IP address");
       value.bytes = *address;
       const int most = static_cast<int>(address->size()) * 8;
@@ -274,8 +207,8 @@ bool Condition::matches(const Value& expected, const std::string& given, const C
     case Kind::kBinary:
       return given == expected.bytes;
     case Kind::kAddress: {
-      const auto address = read_address(given);
-      return address && same_network(*address, expected.bytes, expected.prefix_bits);
+      const auto address = model::parse_ip_address(given);
+      return address && model::is_same_network(*address, expected.bytes, expected.prefix_bits);
     }
     case Kind::kNull:
       return false;
