@@ -228,7 +228,7 @@ void Gateway::handle_call(Exchange exchange) {
   if (*caller) exchange.user() = (*caller)->arn;
   if (auto unpacked = BodyParser::unpack_body(exchange); !unpacked)
     return responder_.error(std::move(exchange), &served, unpacked.error());
-  auto request = parser_.parse(exchange, served);
+  auto request = parser_.parse_from_client(exchange, served);
   if (request && !*caller && served.rule != nullptr && served.rule->resources.lasting)
     request = with_requester(exchange, served, {});
   if (!request) return responder_.error(std::move(exchange), &served, request.error());
