@@ -105,6 +105,8 @@ struct NodeOptions {
   // What group 0 holds has changed, or is known for the first time: before any request hears of it. In a cluster of several not
   // before group 0 was heard since the start: what is on the disk may be old. One call at a time, which must not block.
   std::function<void(std::shared_ptr<const cluster::ClusterState>)> state_changed = nullptr;
+  // In a cluster, gets the stored state before any peer has confirmed it. It may be out of date.
+  std::function<void(const cluster::ClusterState&)> state_opened = nullptr;
   uint64_t scrub_bytes_per_second = 0;  // read in the background, to find damage (storage/scrubber.h); 0: not at all
 };
 

@@ -276,6 +276,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   if (auto committed = parts_.storage.commit(); !committed.ok()) return committed;
   group.started = true;
   // With peers, the stored state is the best there is until group 0 says more. Alone, the rest of the log may still revoke it.
+  if (!view_.alone() && options_.state_opened) options_.state_opened(*state);
   if (!view_.alone()) reconcile(std::move(state));
   view_.barrier.applied(group.applied());  // after the routes: those who wait for the barrier go by them
   parts_.transport.listen(model::PartitionId{}, group.mailbox());

@@ -53,12 +53,14 @@ unsigned find_shared_key(SSL* tls, const char* identity, unsigned char* to, unsi
   return key == keys.end() ? 0 : copy_shared_key(*key, to, room);
 }
 
-void use_shared_keys(SSL* tls, std::vector<std::string>& keys) {
-  static constexpr unsigned char kSessionContext[] = "stator";  // required of a server that also verifies certificates
+void use_shared_keys(SSL* tls, TlsStream::Side side, std::vector<std::string>& keys) {
+  // A server that also verifies certificates must have one, and a client must not.
+  static constexpr unsigned char kSessionContext[] = "stator";
+  const unsigned context_bytes = side == TlsStream::Side::kServer ? sizeof kSessionContext : 0;
   // Keys from these callbacks work only with SHA-256.
   const bool done = SSL_set_min_proto_version(tls, TLS1_3_VERSION) == 1 && SSL_set_app_data(tls, &keys) == 1 &&
                     SSL_set_ciphersuites(tls, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256") == 1 &&
-                    SSL_set_session_id_context(tls, kSessionContext, sizeof kSessionContext) == 1;
+                    SSL_set_session_id_context(tls, kSessionContext, context_bytes) == 1;
   STATOR_ASSERT(done, "OpenSSL offers TLS 1.3");
   SSL_set_psk_client_callback(tls, offer_shared_key);
   SSL_set_psk_server_callback(tls, find_shared_key);
@@ -71,7 +73,7 @@ void TlsStream::Free::operator()(ssl_st* tls) const { SSL_free(tls); }
 TlsStream::TlsStream(TlsContext context, int descriptor, Side side, std::vector<std::string> shared_keys)
     : shared_keys_(std::move(shared_keys)), tls_(SSL_new(context.get())) {
   STATOR_ASSERT(tls_ != nullptr && SSL_set_fd(tls_.get(), descriptor) == 1, "there is memory for a connection");
-  if (!shared_keys_.empty()) use_shared_keys(tls_.get(), shared_keys_);
+  if (!shared_keys_.empty()) use_shared_keys(tls_.get(), side, shared_keys_);
   if (side == Side::kServer) {
     SSL_set_accept_state(tls_.get());
   } else {

@@ -57,7 +57,6 @@ void PortGuard::before_node_starts(std::shared_ptr<const model::MasterKeys> keys
   const os::MutexLock lock(mutex_);
   keys_ = std::move(keys);
   is_marked_ = data_folder_has(config_, kClosedMarkFile);
-  state_is_recent_ = !config_.cluster || data_folder_has(config_, "/CLUSTER");
   // A member that has wiped its damaged store has no state to ask, and its peers may still run 0.2.0.
   if (!is_marked_ && data_folder_has(config_, "/FORMER-CLUSTER")) closed_ = false;
 }
@@ -70,10 +69,10 @@ std::function<bool()> PortGuard::closed() const {
   return [this] { return closed_.load(); };
 }
 
-bool PortGuard::may_stay_open() const {
-  if (is_marked_ || !state_ || stored_tokens_document(*state_) != nullptr) return false;
-  return state_->active_version < kAdminTokensFormatVersion ||
-         api::find_requirements(cluster::StateView(*state_)).required.is_strongest(model::Protection::kAuth);
+bool PortGuard::may_stay_open(const cluster::ClusterState& state) const {
+  if (is_marked_ || stored_tokens_document(state) != nullptr || (config_.cluster && !state.bootstrapped())) return false;
+  return state.active_version < kAdminTokensFormatVersion ||
+         api::find_requirements(cluster::StateView(state)).required.is_strongest(model::Protection::kAuth);
 }
 
 void PortGuard::mark_folder() {
@@ -83,25 +82,23 @@ void PortGuard::mark_folder() {
     spdlog::warn("cannot write {}{}: {}", config_.data_dir, kClosedMarkFile, error.message());
 }
 
+void PortGuard::state_opened(const cluster::ClusterState& state) {
+  const os::MutexLock lock(mutex_);
+  if (may_stay_open(state)) closed_ = false;
+}
+
 void PortGuard::state_changed(std::shared_ptr<const cluster::ClusterState> state) {
   if (!tokens_) return;
   const os::MutexLock lock(mutex_);
   state_ = std::move(state);
-  if (const std::string* document = stored_tokens_document(*state_)) {
-    closed_ = true;
-    mark_folder();
-    // A node that lacks the master key keeps the tokens of its files.
-    const auto record = access::decode_key(*document);
-    if (!record || !keys_) return;
-    if (const auto secret = keys_->open(record->sealed, access::key_place(access::kAdminTokensKey))) tokens_->adopt(*secret);
-  } else if (state_is_recent_ && (state_->bootstrapped() || !config_.cluster)) {
-    closed_ = !may_stay_open();
-  }
-}
-
-bool PortGuard::has_stored_tokens() const {
-  const os::MutexLock lock(mutex_);
-  return state_ && stored_tokens_document(*state_) != nullptr;
+  closed_ = !may_stay_open(*state_);
+  const std::string* document = stored_tokens_document(*state_);
+  if (document == nullptr) return;
+  mark_folder();
+  // A node that lacks the master key keeps the tokens of its files.
+  const auto record = access::decode_key(*document);
+  if (!record || !keys_) return;
+  if (const auto secret = keys_->open(record->sealed, access::key_place(access::kAdminTokensKey))) tokens_->adopt(*secret);
 }
 
 std::string PortGuard::store_command() const {
@@ -113,25 +110,17 @@ std::string PortGuard::store_command() const {
 }
 
 bool PortGuard::settle(net::Dispatcher& node, const std::stop_token& stop) {
-  if (!tokens_ || has_stored_tokens()) return true;
-  client::NodeApi api(node, stop);
-  // A read waits until this node has applied all changes of group 0.
-  const auto catch_up = [&] { return api.call("ListTables", R"({"Limit":1})").ok(); };
   os::MutexLock lock(mutex_);
-  if (!state_is_recent_) {
-    lock.unlock();
-    if (!catch_up()) return false;
-    lock.lock();
-    state_is_recent_ = true;
-  }
-  closed_ = !may_stay_open();
-  const bool stores = closed_ && keys_ && state_ && state_->active_version >= kAdminTokensFormatVersion;
+  const bool stores = closed_ && keys_ && state_ && stored_tokens_document(*state_) == nullptr &&
+                      state_->active_version >= kAdminTokensFormatVersion;
   lock.unlock();
   if (!stores) return true;
-  const auto stored = api.call("AccessChange", store_command());
-  if (!stored && !stop.stop_requested())
-    spdlog::warn("this node cannot store the admin port's tokens: {}", stored.error().message);
-  return stored && catch_up();
+  client::NodeApi api(node, stop);
+  auto done = api.call("AccessChange", store_command());
+  // A read waits until this node has the change, so that its files are final once it is ready.
+  if (done) done = api.call("ListTables", R"({"Limit":1})");
+  if (!done && !stop.stop_requested()) spdlog::warn("this node cannot store the admin port's tokens: {}", done.error().message);
+  return done.ok();
 }
 
 void PortGuard::add_problems(const std::string& node, monitoring::Problems& problems) const {

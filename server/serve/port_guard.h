@@ -37,9 +37,10 @@ class PortGuard {
   // For the other two ports. It is valid as long as this is.
   std::function<bool()> closed() const;
 
-  // NodeOptions::state_changed.
+  // For NodeOptions. An upgraded member needs the first, because its peers cannot confirm its state through a closed port.
+  void state_opened(const cluster::ClusterState& state);
   void state_changed(std::shared_ptr<const cluster::ClusterState> state);
-  // Stores the tokens, or opens the ports of data from 0.2.0. Blocks. If it fails, the node must not report its protections yet.
+  // Stores the tokens if the ports are closed and none are stored. Blocks. If it fails, the node must not report its protections yet.
   bool settle(net::Dispatcher& node, const std::stop_token& stop);
 
   // Empty without --auth on.
@@ -52,8 +53,7 @@ class PortGuard {
 
  private:
   std::string store_command() const;
-  bool has_stored_tokens() const;
-  bool may_stay_open() const REQUIRES(mutex_);
+  bool may_stay_open(const cluster::ClusterState& state) const REQUIRES(mutex_);
   void mark_folder() REQUIRES(mutex_);
 
   const ServeConfig& config_;
@@ -64,8 +64,6 @@ class PortGuard {
   mutable os::Mutex mutex_;
   std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);
   bool is_marked_ GUARDED_BY(mutex_) = false;  // this folder has seen the stored tokens
-  // False while a new node may be replaying the cluster's history, which has the open ports of an earlier time.
-  bool state_is_recent_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace stator::server

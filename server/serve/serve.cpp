@@ -323,6 +323,7 @@ class ServerProcess {
     options.cluster->tls.closed = ports_.closed();
     options.cluster->replaced = [this](const std::string& peer) { end_as_replaced(*disk_, config_.data_dir, peer); };
     options.cluster->profile = profile_source(config_, keys_, options.encrypted);
+    options.state_opened = [this](const cluster::ClusterState& state) { ports_.state_opened(state); };
     options.store_failed = end_at_once;
     // Once a process: where a new store is damaged again, a newer one would be no better.
     const bool again = replaced_ == StoreReplaced::kWiped || replaced_ == StoreReplaced::kRefused;
