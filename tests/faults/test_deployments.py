@@ -47,13 +47,9 @@ def containers(tmp_path):
 
 def get(url, token=None):
     """The body of a 200; None otherwise."""
-    request = urllib.request.Request(
-        url, headers={"Authorization": f"Bearer {token}"} if token else {}
-    )
+    request = urllib.request.Request(url, headers={"Authorization": f"Bearer {token}"} if token else {})
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-            request, timeout=5
-        ) as answer:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=5) as answer:
             return answer.read().decode()
     except OSError:
         return None
@@ -73,12 +69,7 @@ def write_secrets(path, mode):
 
 def test_the_compose_file_runs_and_haproxy_hides_failed_nodes(containers, tmp_path):
     need("docker-compose", "haproxy", "prometheus", "curl")
-    read = subprocess.run(
-        ["docker-compose", "-f", FILES / "compose.yaml", "config"],
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    read = subprocess.run(["docker-compose", "-f", FILES / "compose.yaml", "config"], capture_output=True, text=True, check=False)
     assert read.returncode == 0, read.stderr
     services = yaml.safe_load(read.stdout)["services"]
     nodes = {"stator-1": 1, "stator-2": 2, "stator-3": 3}
@@ -90,45 +81,19 @@ def test_the_compose_file_runs_and_haproxy_hides_failed_nodes(containers, tmp_pa
         service = services[name]
         mounts = {}
         for volume in service.get("volumes", []):
-            source, target = (
-                volume.split(":")[:2]
-                if isinstance(volume, str)
-                else (volume["source"], volume["target"])
-            )
-            mounts[target] = (
-                FILES / source if source.startswith("/") else folder(tmp_path / source)
-            )
+            source, target = volume.split(":")[:2] if isinstance(volume, str) else (volume["source"], volume["target"])
+            mounts[target] = FILES / source if source.startswith("/") else folder(tmp_path / source)
         for secret in service.get("secrets", []):
-            mounts[f"/run/secrets/{secret['source']}"] = (
-                tmp_path / "secrets" / secret["source"]
-            )
-        entrypoint = {
-            "stator": ENTRYPOINT,
-            "prom/prometheus": ["prometheus"],
-            "haproxy": [],
-        }[service["image"].partition(":")[0]]
+            mounts[f"/run/secrets/{secret['source']}"] = tmp_path / "secrets" / secret["source"]
+        entrypoint = {"stator": ENTRYPOINT, "prom/prometheus": ["prometheus"], "haproxy": []}[service["image"].partition(":")[0]]
         environment = image_environment() | service.get("environment", {})
-        if (
-            environment.get("STATOR_TRUSTED_PROXIES")
-            == services["endpoint"]["networks"]["default"]["ipv4_address"]
-        ):
+        if environment.get("STATOR_TRUSTED_PROXIES") == services["endpoint"]["networks"]["default"]["ipv4_address"]:
             environment["STATOR_TRUSTED_PROXIES"] = host(4)
-        return running.start(
-            name,
-            nodes.get(name, 4),
-            entrypoint + service["command"],
-            environment,
-            mounts,
-        )
+        return running.start(name, nodes.get(name, 4), entrypoint + service["command"], environment, mounts)
 
     def wait_until_healthy(name):
         check = [*running.network.within(nodes[name]), *HEALTH_CHECK]
-        wait_until(
-            lambda: (
-                subprocess.run(check, capture_output=True, check=False).returncode == 0
-            ),
-            f"{name} is healthy",
-        )
+        wait_until(lambda: subprocess.run(check, capture_output=True, check=False).returncode == 0, f"{name} is healthy")
 
     for name in services:
         start(name)
@@ -142,12 +107,7 @@ def test_the_compose_file_runs_and_haproxy_hides_failed_nodes(containers, tmp_pa
     table = tables.create(client)
     client.create_backup(TableName=table, BackupName="first")
     with no_failed_call(endpoint, table) as writer:
-        for name, graceful in (
-            ("stator-1", False),
-            ("stator-2", False),
-            ("stator-3", False),
-            ("stator-1", True),
-        ):
+        for name, graceful in (("stator-1", False), ("stator-2", False), ("stator-3", False), ("stator-1", True)):
             process = running.processes[name]
             process.terminate() if graceful else process.kill()
             process.wait(DEADLINE_S)
@@ -158,22 +118,14 @@ def test_the_compose_file_runs_and_haproxy_hides_failed_nodes(containers, tmp_pa
     assert (tmp_path / "shared/archive/backups").is_dir()
 
     prometheus = f"http://{host(4)}:9090/api/v1"
-    wait_until(
-        lambda: '"3"]' in (get(f"{prometheus}/query?query=sum(up)") or ""),
-        "Prometheus scrapes all nodes",
-    )
+    wait_until(lambda: '"3"]' in (get(f"{prometheus}/query?query=sum(up)") or ""), "Prometheus scrapes all nodes")
     assert json.loads(get(f"{prometheus}/rules"))["data"]["groups"]
 
 
 def test_the_images_health_check_works_with_tls(own_server, tmp_path):
     need("curl")
-    subprocess.run(
-        [BINARY, "cluster", "certs", "--out", tmp_path], check=True, capture_output=True
-    )
-    server = own_server(
-        args=["--tls-cert", tmp_path / "node.crt", "--tls-key", tmp_path / "node.key"],
-        ca=tmp_path / "authority.crt",
-    )
+    subprocess.run([BINARY, "cluster", "certs", "--out", tmp_path], check=True, capture_output=True)
+    server = own_server(args=["--tls-cert", tmp_path / "node.crt", "--tls-key", tmp_path / "node.key"], ca=tmp_path / "authority.crt")
     environment = {"PATH": "/usr/bin:/bin", "STATOR_ADMIN_PORT": str(server.admin_port)}
     assert subprocess.run(HEALTH_CHECK, env=environment, check=False).returncode == 0
     server.stop()
@@ -187,106 +139,54 @@ def test_the_kubernetes_manifests_are_valid():
 
 def test_the_kubernetes_pods_make_a_cluster(containers, tmp_path):
     need("curl")
-    pod_of = {
-        one["kind"]: one["spec"]["template"]["spec"]
-        for one in MANIFESTS
-        if "template" in one["spec"]
-    }
+    pod_of = {one["kind"]: one["spec"]["template"]["spec"] for one in MANIFESTS if "template" in one["spec"]}
     (container,) = pod_of["StatefulSet"]["containers"]
-    running = containers(
-        {f"stator-{number}.stator-nodes": number + 1 for number in range(3)}
-    )
+    running = containers({f"stator-{number}.stator-nodes": number + 1 for number in range(3)})
     host = running.network.host
-    token = write_secrets(
-        tmp_path / "secrets",
-        pod_of["StatefulSet"]["volumes"][0]["secret"]["defaultMode"],
-    )
+    token = write_secrets(tmp_path / "secrets", pod_of["StatefulSet"]["volumes"][0]["secret"]["defaultMode"])
     # What the image sets, Kubernetes adds for the service, and the operator's secret stator-archive holds.
-    given = image_environment() | {
-        "STATOR_PORT": "tcp://10.96.0.7:8000",
-        "STATOR_ARCHIVE": str(tmp_path / "archive"),
-    }
+    given = image_environment() | {"STATOR_PORT": "tcp://10.96.0.7:8000", "STATOR_ARCHIVE": str(tmp_path / "archive")}
 
     def start(number, address, name=None, command=container["command"]):
         fields = {
-            "metadata.name": f"stator-{number}",
-            "metadata.namespace": "default",
-            "status.podIP": host(address),
+            "metadata.name": f"stator-{number}", "metadata.namespace": "default", "status.podIP": host(address),
             "metadata.labels['topology.kubernetes.io/zone']": f"zone-{number}",
         }
         fields["requests.cpu"] = container["resources"]["requests"]["cpu"]
 
         def field(source):
-            return fields[
-                source["fieldRef"]["fieldPath"]
-                if "fieldRef" in source
-                else source["resourceFieldRef"]["resource"]
-            ]
+            return fields[source["fieldRef"]["fieldPath"] if "fieldRef" in source else source["resourceFieldRef"]["resource"]]
 
-        environment = {
-            one["name"]: one.get("value") or field(one["valueFrom"])
-            for one in container["env"]
-        }
-        volumes = {
-            "data": folder(tmp_path / f"data-{number}"),
-            "secrets": tmp_path / "secrets",
-        }
-        mounts = {
-            one["mountPath"]: volumes[one["name"]] for one in container["volumeMounts"]
-        }
-        return running.start(
-            name or f"stator-{number}", address, command, given | environment, mounts
-        )
+        environment = {one["name"]: one.get("value") or field(one["valueFrom"]) for one in container["env"]}
+        volumes = {"data": folder(tmp_path / f"data-{number}"), "secrets": tmp_path / "secrets"}
+        mounts = {one["mountPath"]: volumes[one["name"]] for one in container["volumeMounts"]}
+        return running.start(name or f"stator-{number}", address, command, given | environment, mounts)
 
     def passes(address, probe):
         ports = {one["name"]: one["containerPort"] for one in container["ports"]}
-        return get(
-            f"http://{host(address)}:{ports[container[probe]['httpGet']['port']]}{container[probe]['httpGet']['path']}"
-        )
+        return get(f"http://{host(address)}:{ports[container[probe]['httpGet']['port']]}{container[probe]['httpGet']['path']}")
 
     def has_started(number, address):
-        return (
-            start(
-                number, address, "probe", container["startupProbe"]["exec"]["command"]
-            ).wait(DEADLINE_S)
-            == 0
-        )
+        return start(number, address, "probe", container["startupProbe"]["exec"]["command"]).wait(DEADLINE_S) == 0
 
     for number in range(3):
         start(number, number + 1)
     wait_until(lambda: passes(1, "livenessProbe"), "the first pod lives")
     assert not has_started(0, 1) and not passes(1, "readinessProbe")
     init = re.search(r"'(stator cluster init .*)'", (FILES / "rollout").read_text())[1]
-    wait_until(
-        lambda: start(0, 1, "init", ["sh", "-c", init]).wait(DEADLINE_S) == 0,
-        "the cluster is formed",
-    )
-    wait_until(
-        lambda: all(passes(address, "readinessProbe") for address in (1, 2, 3)),
-        "all pods are ready",
-    )
+    wait_until(lambda: start(0, 1, "init", ["sh", "-c", init]).wait(DEADLINE_S) == 0, "the cluster is formed")
+    wait_until(lambda: all(passes(address, "readinessProbe") for address in (1, 2, 3)), "all pods are ready")
     wait_until(lambda: has_started(0, 1), "the first pod has caught up")
     told = get(f"http://{host(1)}:8100/cluster", token)
     assert "zone-2" in told and "http://stator-2.stator-nodes.default.svc:8000" in told
 
-    assert (
-        start(
-            0,
-            1,
-            "exec",
-            ["stator", "user", "add", "admin", "--admin-rights", "--output", "json"],
-        ).wait(DEADLINE_S)
-        == 0
-    )
+    assert start(0, 1, "exec", ["stator", "user", "add", "admin", "--admin-rights", "--output", "json"]).wait(DEADLINE_S) == 0
     key = json.loads(running.log("exec"))
 
     def client(address):
         return boto3.client(
-            "dynamodb",
-            endpoint_url=f"http://{host(address)}:8000",
-            region_name="us-east-1",
-            aws_access_key_id=key["AccessKeyId"],
-            aws_secret_access_key=key["SecretAccessKey"],
+            "dynamodb", endpoint_url=f"http://{host(address)}:8000", region_name="us-east-1",
+            aws_access_key_id=key["AccessKeyId"], aws_secret_access_key=key["SecretAccessKey"],
         )
 
     table = tables.create(client(1))
@@ -299,9 +199,7 @@ def test_the_kubernetes_pods_make_a_cluster(containers, tmp_path):
     running.addresses["stator-2.stator-nodes"] = host(4)
     wait_until(lambda: passes(4, "readinessProbe"), "the pod is ready again")
     running.processes["stator-0"].kill()
-    assert tables.scan_all(client(4), table, ConsistentRead=True) == [
-        {"pk": {"S": "kept"}}
-    ]
+    assert tables.scan_all(client(4), table, ConsistentRead=True) == [{"pk": {"S": "kept"}}]
 
     # While a pod is down, one that restarts cannot tell that all have caught up. Clients need it all the same.
     running.processes["stator-1"].kill()
