@@ -17,6 +17,7 @@
 #include "api/operations/shared/load_state.h"
 #include "archive/import_file.h"
 #include "archive/object_input.h"
+#include "model/outside_text.h"
 
 namespace stator::actors {
 namespace {
@@ -128,7 +129,8 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
       return added;
     }
   }
-  for (const std::string& note : (*items)->summary().notes) spdlog::info("archive: import {}: {}", record_.id, note);
+  for (const std::string& note : (*items)->summary().notes)
+    spdlog::info("archive: import {}: {}", record_.id, model::confidential(note));
   return {};
 }
 
@@ -160,11 +162,12 @@ archive::Result<void> TableImporter::read() {
 void TableImporter::save_errors(const std::function<bool()>& has_archive) {
   api::ImportOutcome& outcome = record_.outcome;
   if (outcome.errors == 0) return;
-  const std::string name = "imports/" + record_.id + "/errors.jsonl";
+  const std::string name = archive::import_errors_name(record_.id);
   outcome.failure_code = "ItemValidationError";
   outcome.failure_message = kSomeFailed;
   const bool saved = has_archive() && client_.store().put(name, errors_).ok();
-  outcome.failure_message += saved ? name + " in the archive" : "the first of them: " + errors_.substr(0, errors_.find('\n'));
+  outcome.failure_message += saved ? name + " in the archive, which `stator backup import-errors` prints"
+                                   : "the first of them: " + errors_.substr(0, errors_.find('\n'));
 }
 
 ArchiveResult<void> TableImporter::fail_or_wait(const ArchiveError& error, ErrorPlace place) {
@@ -207,7 +210,8 @@ ArchiveResult<void> TableImporter::run(const std::function<bool()>& has_archive)
   if (outcome.failure_code.empty()) {
     spdlog::info("archive: table {} was imported import={} items={}", table_.name, record_.id, outcome.imported);
   } else {
-    spdlog::warn("archive: import {} of table {} failed: {}", record_.id, table_.name, outcome.failure_message);
+    spdlog::warn("archive: import {} of table {} failed: {}: {}", record_.id, table_.name, outcome.failure_code,
+                 model::confidential(outcome.failure_message));
   }
   api::ArchiveNews news{api::ArchiveStep::kImportEnded, record_.id};
   news.source = api::encode_import_outcome(outcome);
