@@ -62,7 +62,7 @@ def test_the_command_applies_and_updates_policies(stator, own_server, project, t
     assert stored(owner) == [document("Query"), document("GetRecords")]
     assert "0 changes" in apply({}).stdout
     access.policy("owner", "less", [deny("dynamodb:PutResourcePolicy")])
-    assert "cannot be applied" in apply(with_policies("GetItem"), code=1).stderr
+    assert "cannot be applied" in apply(template({"StreamSpecification": VIEW | policy("DescribeStream")}), code=1).stderr
 
 
 @pytest.mark.parametrize(
