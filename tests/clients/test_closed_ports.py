@@ -1,5 +1,6 @@
 """With --auth on and no other setting, a stranger gets nothing but probes from any port. The server's own commands need no flag."""
 
+import http.server
 import json
 import os
 import pathlib
@@ -8,15 +9,17 @@ import shutil
 import stat
 import subprocess
 import tempfile
+import threading
 
 import pytest
 from harness import raw_http, tables
 from harness.access import Access, wait_until_key_is_accepted
 from harness.commands import run
+from harness.mock_http import MockHttpServer
 from harness.owned import ended_after
 from harness.ports import free_ports
 from harness.previous_release import previous_release
-from harness.regions import EAST, WEST, Region, client_of, pair
+from harness.regions import EAST, SOUTH, WEST, Region, client_of, pair
 from harness.server import BINARY, ROOT, token_headers
 from harness.waiting import DEADLINE_S, wait_until
 
@@ -24,7 +27,7 @@ AUTH = ["--auth", "on"]
 NOBODY = 65534
 PROBES = {"/livez", "/readyz", "/routable", "/caught-up"}
 # They say nothing about the data: the console's own files, and a random number that tells one process from another.
-STATIC = {"/console", "/instance"}
+STATIC = {"/console", "/console/", "/instance"}
 REFUSAL = "accepts only those who have its master key: give --master-key"
 OLD_FORMAT = {**os.environ, "STATOR_TEST_FORMAT_MAX": "13"}
 
@@ -95,8 +98,11 @@ def test_every_port_and_route_of_a_node(own_cluster, stranger):
     assert {"/metrics", "/cluster", "/log"} <= set(re.findall(r"/[a-z-]+", listed)) <= paths_in_the_source()
     assert served_to_strangers(node["admin_port"]) == PROBES | STATIC
     for port in (node["port"], endpoint["port"]):
-        assert served_to_strangers(port) <= PROBES | {"/ping"}
-        assert raw_http.call(port, "ListTables", {}).error_name() == "UnrecognizedClientException"
+        health = raw_http.request(port, "GET", "/", None, {}).body  # any other GET is this health check too
+        responses = [raw_http.request(port, "GET", path, None, {}) for path in [*paths_in_the_source(), "/streams/Music"]]
+        assert {response.body for response in responses if response.status < 400} == {health}
+        assert min(status_of(port, path, method="POST") for path in paths_in_the_source()) >= 400
+        assert raw_http.call(port, "ListTables", {}).status == 400
 
     for words in (["drain", 2], ["pause-moves"], ["finalize-version"], ["init"], ["status"]):
         refused = stranger("cluster", *words, *peers(cluster))
@@ -194,12 +200,22 @@ def test_a_single_process(own_server, tmp_path, stranger, in_memory):
 
 
 def test_a_found_token_goes_to_no_other_address(own_server, tmp_path):
-    first, second = (own_server(data_dir=tmp_path / name, args=AUTH, watched=False) for name in ("first", "second"))
-    second.token_file.unlink()
-    urls = f"http://127.0.0.1:{second.admin_port},http://127.0.0.1:{first.admin_port}"
-    done = run("user", "list", "--admin", urls)
-    assert "it was not sent" in done.stdout or done.returncode == 0
-    assert '"action":"admin:/access","error":"WrongToken"' not in (tmp_path / "second/audit.log").read_text()
+    server = own_server(data_dir=tmp_path / "data", args=AUTH, watched=False)
+    received = []
+
+    class Recorder(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            received.append(self.headers.get("Authorization"))
+            self.send_error(401)
+
+        do_POST = do_GET
+
+    with MockHttpServer(("127.0.0.1", 0), Recorder) as other:
+        threading.Thread(target=other.serve_forever, daemon=True).start()
+        urls = f"http://127.0.0.1:{other.server_port},http://127.0.0.1:{server.admin_port}"
+        run("user", "list", "--admin", urls)
+        other.shutdown()
+    assert received and not any(received)
 
 
 def test_turning_auth_on_and_off_node_by_node(own_cluster, stranger):
@@ -226,16 +242,17 @@ def test_a_new_node_needs_a_master_key(tmp_path):
 def test_regions_without_certificates_accept_only_their_own_account(request, public_binary):
     as_nobody = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
     with ended_after(request) as started:
-        east, west = Region(EAST, args=AUTH, watched=False), Region(WEST, args=AUTH, watched=False)
-        impostor = Region(WEST, args=AUTH, watched=False, binary=public_binary, cwd="/")
-        impostor.command = lambda command=impostor.command: [*as_nobody, *command()]
-        for region in (east, west, impostor):
+        east, south = Region(EAST, args=AUTH, watched=False), Region(SOUTH, args=AUTH, watched=False)
+        west = Region(WEST, args=AUTH, watched=False, binary=public_binary, cwd="/")
+        west.command = lambda command=west.command: [*as_nobody, *command()]
+        for region in (east, south, west):
             started.append(region)
             region.start()
-        pair(east, west)
-        token = ["--admin-token-file", str(impostor.token_file)]
-        impostor.run("region", "add", "-", *token, stdin=east.description())
-        wait_until(lambda: "only from its own account" in impostor.run("region", "list", *token).stdout, "the impostor is refused")
+        pair(east, south)
+        token = ["--admin-token-file", str(west.token_file)]
+        east.run("region", "add", "-", stdin=west.run("region", "show", *token).stdout)
+        west.run("region", "add", "-", *token, stdin=east.description())
+        wait_until(lambda: "only from its own account" in json.dumps(east.pairs()[WEST]), "the other account is refused")
 
 
 def check_upgrade(cluster, upgrade, stranger):
