@@ -9,10 +9,11 @@ import subprocess
 import pytest
 from harness import commands, raw_http, tables
 from harness.access import Access
+from harness.cluster import Cluster
 from harness.encryption import ENCRYPTED, KEY_FILE, MASTER_KEY, put_key_inside
 from harness.nodes import Nodes, Place
 from harness.owned import ended_after
-from harness.regions import EAST, WEST
+from harness.regions import EAST, WEST, LocalRegions
 from harness.waiting import DEADLINE_S, wait_until
 
 ON = ["--encrypt-data", "on"]
@@ -97,14 +98,16 @@ def test_an_encrypted_folder_with_its_key_inside_serves_and_reports_it(own_serve
     assert key_problems(server.admin_port) == [] and server.client().list_tables()["TableNames"] == [table]
 
 
-@pytest.mark.parametrize("regions", [[], ["--regions", f"{EAST},{WEST}"]])
-def test_the_launcher_starts_nothing_without_a_key_outside_its_folder(own_cluster, regions):
-    cluster = own_cluster(start=False)
-    assert RULE in cluster.launch(*ON, *regions, code=1).stderr
-    assert list(cluster.data_dir.rglob("master.key")) == []
-    inside = shutil.copy(KEY_FILE, cluster.data_dir / "key")
-    assert RULE in cluster.launch(*ON, *regions, "--master-key", f"file:{inside}", code=1).stderr
-    assert list(cluster.data_dir.rglob("node-*")) == []
+@pytest.mark.parametrize("has_regions", [False, True])
+def test_the_launcher_starts_nothing_without_a_key_outside_its_folder(request, tmp_path, has_regions):
+    data = tmp_path / "data"
+    with ended_after(request) as made:
+        made.append(local := LocalRegions(data, [EAST, WEST]) if has_regions else Cluster(data))
+        assert RULE in local.run("start", *local.args, *ON, code=1).stderr
+        assert list(data.rglob("master.key")) == []
+        inside = shutil.copy(KEY_FILE, data / "key")
+        assert RULE in local.run("start", *local.args, *ON, "--master-key", f"file:{inside}", code=1).stderr
+        assert list(data.rglob("node-*")) == []
 
 
 def test_a_local_cluster_is_encrypted_once_its_key_has_moved(own_cluster, tmp_path):
