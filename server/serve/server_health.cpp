@@ -108,6 +108,7 @@ monitoring::Problems ServerHealth::problems() const {
   }
   if (const net::HttpServer* api = api_) add_connection_limit(*api, subject, problems);
   if (auto open = open_server_problem(parts_.config, subject); open && !too_weak) problems.push_back(std::move(*open));
+  parts_.ports.add_problems(subject, problems);
   if (steps_to_move_key_) {
     const std::string key = "the master key of " + subject;
     problems.push_back(make_problem(ProblemKind::kWeakProtections, key, key + kKeyIsInside));
