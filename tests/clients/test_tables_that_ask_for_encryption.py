@@ -24,7 +24,7 @@ NEW_TABLE = {
 
 
 def is_refused(call, **arguments):
-    code, message = tables.refusal(call, **arguments)
+    code, message, *_ = tables.refusal(call, **arguments)
     return code == "ValidationException" and REMEDY in message
 
 
