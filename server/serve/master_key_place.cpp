@@ -68,6 +68,18 @@ std::optional<std::string> named_file_inside(const KeyedFolder& folder, const Ke
   return std::nullopt;
 }
 
+// With a pattern for those of the launcher's nodes, since nodes may be added before the command is run.
+std::string shell_words_for(const KeyedFolder& folder, const std::set<std::string>& files) {
+  std::set<std::string> words;
+  for (const std::string& file : files) {
+    const fs::path node = fs::path(file).parent_path();
+    const bool is_of_node =
+        node.parent_path() == folder.data && is_launched_node(node) && fs::path(file).filename() == kMasterKeyFile;
+    words.insert(is_of_node ? shell_quoted(folder.data) + "/node-*/" + std::string(kMasterKeyFile) : shell_quoted(file));
+  }
+  return model::joined(words, " ");
+}
+
 }  // namespace
 
 std::optional<std::string> steps_to_move_master_key(const std::string& folder, const KeySource& source,
@@ -77,14 +89,15 @@ std::optional<std::string> steps_to_move_master_key(const std::string& folder, c
   const auto named = named_file_inside(place, source);
   if (named) files.insert(*named);
   if (files.empty()) return std::nullopt;
-  const std::string words = model::joined(files, " ", shell_quoted);
   if (!named && source.kind != KeySource::Kind::kNone)
-    return "Make sure that the key has a backup, delete its copy in the folder with `rm " + words + "`, and start again";
+    return "Make sure that the key has a backup, delete its copy in the folder with `rm " +
+           model::joined(files, " ", shell_quoted) + "`, and start again";
   const std::string owner =
       path_exists(place.data / "cluster.json") ? "the local cluster of " + place.data.string() : std::string("the server");
   // No file is deleted unless the new one has the same bytes.
   return "Stop " + owner + ", set KEY to a new path outside " + place.top.string() + ", run `cp -np " +
-         shell_quoted(named.value_or(*files.begin())) + " \"$KEY\" && sync \"$KEY\" && for file in " + words +
+         shell_quoted(named.value_or(*files.begin())) + " \"$KEY\" && sync \"$KEY\" && for file in " +
+         shell_words_for(place, files) +
          "; do cmp \"$file\" \"$KEY\" && rm \"$file\"; done`, and start it with --master-key \"file:$KEY\". Back that file up: "
          "copies of the folder cannot be read without it";
 }

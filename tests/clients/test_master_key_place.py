@@ -137,7 +137,8 @@ def test_a_local_cluster_with_its_key_inside_gets_new_nodes(own_cluster, tmp_pat
     cluster.args = []
     cluster.start("--reset", "master-key")
     cluster.wait_until_whole()
-    (problem,) = key_problems(cluster.node(cluster.add())["admin_port"])
+    (problem,) = key_problems(cluster.node(1)["admin_port"])
+    assert [one["advice"] for one in key_problems(cluster.node(cluster.add())["admin_port"])] == [problem["advice"]]
     assert problem["advice"] in cluster.run("status").stdout
     cluster.stop()
     cluster.start(*follow(problem["advice"], tmp_path / "key"))
