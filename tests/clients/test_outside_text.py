@@ -110,7 +110,10 @@ def test_a_secret_as_the_file_of_settings_is_not_repeated():
 
 @pytest.mark.parametrize("name", ["token", "secrets/of/stator/admin-token", "the-admin-token-of-stator.txt"])
 def test_the_name_of_a_missing_file_is_kept(tmp_path, name):
-    with pytest.raises(ServerDied, match=f"{tmp_path}/{name}"), running(server_in(tmp_path, ["--admin-token-file", tmp_path / name])):
+    with (
+        pytest.raises(ServerDied, match=f"{tmp_path}/{name}"),
+        running(server_in(tmp_path, ["--admin-token-file", tmp_path / name])),
+    ):
         pass
 
 
@@ -225,7 +228,9 @@ def test_a_store_and_its_credentials_leave_only_the_types_of_their_errors(tmp_pa
         flags = ["--archive", "s3://backups", "--s3-endpoint", aws.endpoint, "--log-level", "debug"]
         with running(server_in(tmp_path, flags, aws.environment(tmp_path) | variables)) as server:
             raw_http.call(server.port, "CreateBackup", {"TableName": tables.create(server.client()), "BackupName": "backup"})
-            wait_until(lambda: kept in raw_http.request(server.admin_port, "GET", "/jobs", None, {}).body.decode(), server.log_tail)
+            wait_until(
+                lambda: kept in raw_http.request(server.admin_port, "GET", "/jobs", None, {}).body.decode(), server.log_tail
+            )
             wait_until(lambda: kept in server.log_path.read_text(), server.log_tail)
             backups = str(server.client().list_backups())
             assert_clean(report_of(server) | {"log": server.log_path.read_text(), "backups": backups})
