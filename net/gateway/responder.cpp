@@ -113,6 +113,7 @@ void Responder::plain(Exchange exchange, uint16_t status, std::string body) {
   if (status != 404 && !options_.admin_hint.empty()) {
     response.add_header(kAdminPortHeader, options_.admin_hint);
     response.add_header(kServerTimeHeader, std::to_string(os::system_clock_micros()));
+    if (options_.encrypted && options_.encrypted()) response.add_header(kEncryptedHeader, "on");
   }
   response.body = std::move(body);
   send(std::move(exchange), std::move(response));
@@ -183,6 +184,9 @@ HttpResponse Responder::refusal(Refusal reason) {
     case Refusal::kOverloaded:
       refuse_with(api::service_unavailable("Too many requests are in memory", kRetryAfterMs).error);
       response.add_header("x-amz-retry-after", std::to_string(kRetryAfterMs));
+      break;
+    case Refusal::kUntrustedProxy:
+      refuse_with(api::validation_error("The load balancer uses the PROXY protocol: add its address to --trusted-proxies").error);
       break;
     default:  // no HTTP that the service would have seen: an answer for whoever debugs a client
       response.content_type = "text/plain";

@@ -278,6 +278,10 @@ constexpr std::array kSettings{
             "Origins of the web pages that may call the API, separated by commas; *: all [this machine's; all with --auth on]",
             [](Draft& config, std::string_view text) { return set_origins(config.cors_origins, text); },
             kSameOrigins, {.guard = kAllowsOrigins, .regions_inherit = true}},
+    Setting{"trusted-proxies", "STATOR_TRUSTED_PROXIES", "ADDRESS,...", "Network",
+            "IP addresses or networks of the load balancers that may name a client's address with the PROXY protocol",
+            [](Draft& config, std::string_view text) { return set_trusted_proxies(config.security, text); }, kOwn,
+            {.guard = kAllowsHosts}},
     Setting{"log-level", "STATOR_LOG_LEVEL", "LEVEL", "Options",
             "Level of the log on stderr: trace, debug, info, warn, error or off [info]", set_log_level, kOwn},
     Setting{"log-requests", "STATOR_LOG_REQUESTS", "WHICH", "Options",
@@ -287,7 +291,8 @@ constexpr std::array kSettings{
     Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE", "N", "Tables",
             "Partitions that a new table starts with, up to 64; 0 means one [0]", set_partitions_per_table,
             kSame<&Draft::partitions_per_table>},
-    Setting{"auth", "STATOR_AUTH", "on|off", "Security", "on or off: accept only signed requests that policies allow [off]",
+    Setting{"auth", "STATOR_AUTH", "on|off", "Security",
+            "on or off: accept only signed requests that policies allow, and close the other ports [off]",
             [](Draft& config, std::string_view text) { return set_auth(config.access, text); }, kEnforced,
             {.regions_inherit = true}},
     // The image sets this. STATOR_AUTH=off would override a configuration file that turns authentication on.
@@ -305,7 +310,7 @@ constexpr std::array kSettings{
             [](Draft& config, std::string_view text) { return set_master_key(config.security, text); }, kEnforced,
             {.path = kKeySource, .regions_inherit = true, .may_hold_secret = true}},
     Setting{"encrypt-data", "STATOR_ENCRYPT_DATA", "on|off", "Security",
-            "on or off: encrypt the data folder, or decrypt it [as the folder is; off for a new one]",
+            "on or off: encrypt the data folder with a --master-key outside it, or decrypt it [as the folder is; off for a new one]",
             [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, model::lower_case(text)); },
             kEnforced, {.regions_inherit = true}},
     Setting{"tls-cert", "STATOR_TLS_CERT", "PATH", "Security", "PEM certificate; the API and the admin port then use only HTTPS",
@@ -314,11 +319,12 @@ constexpr std::array kSettings{
     Setting{"tls-key", "STATOR_TLS_KEY", "PATH", "Security", "PEM key of that certificate [in the certificate's file]",
             [](Draft& config, std::string_view text) { return set_path(config.security.tls_key, text); }, kOwn,
             {.path = kPlainPath, .regions_inherit = true}},
-    Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "PATH", "Security", "File with a token that the admin port asks for",
+    Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "PATH", "Security",
+            "File with a token that the admin port asks for [with --auth on, a generated one in DATA-DIR/admin.token]",
             [](Draft& config, std::string_view text) { return set_path(config.security.admin_token_file, text); },
             kAllOrNone<&SecurityConfig::admin_token_file>, {.path = kPlainPath, .regions_inherit = true}},
     Setting{"metrics-token-file", "STATOR_METRICS_TOKEN_FILE", "PATH", "Security",
-            "File with a second token, which can only read /metrics",
+            "File with a second token, which can only read /metrics [with --auth on, a generated one in DATA-DIR/metrics.token]",
             [](Draft& config, std::string_view text) { return set_path(config.security.metrics_token_file, text); }, kOwn,
             {.path = kPlainPath, .regions_inherit = true}},
     Setting{"disk-reserve", "STATOR_DISK_RESERVE", "N", "Storage",
@@ -473,7 +479,7 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
 
 // Puts together what the sources said of the cluster, once all are read.
 model::Result<ServeConfig, Message> finish(Draft draft) {
-  if (auto complaint = contradiction(draft.security); !complaint.empty()) return usage_error(std::move(complaint));
+  if (auto complaint = contradiction(draft.security, draft.access.auth); !complaint.empty()) return usage_error(std::move(complaint));
   if (auto complaint = contradiction(draft.region); !complaint.empty()) return usage_error(std::move(complaint));
   if (!draft.address) {
     if (draft.of_a_cluster == nullptr) return static_cast<ServeConfig&&>(std::move(draft));
