@@ -7,6 +7,7 @@
 
 #include "cli/options/arguments.h"
 #include "cli/options/parse_options.h"
+#include "server/settings/secret_values.h"
 #include "server/settings/setting_sources.h"
 
 namespace stator::cli {
@@ -63,7 +64,15 @@ model::Result<ServeFlags, Message> read_serve_flags(const std::vector<std::strin
     return usage_error("there is no command '" + words.front() + "'; `stator --help` lists them");
   }
   if (arguments.empty()) return model::Failure(Message{app.help(), kUsageError});
-  if (auto stopped = parse_options(app, words)) return model::Failure(std::move(*stopped));
+  if (auto stopped = parse_options(app, words)) {
+    // CLI11 quotes what it refuses, and a service's errors go to a log.
+    for (const std::string_view word : words) {
+      const bool is_flag = word.starts_with("--") && !word.starts_with("---");  // a key in PEM begins with five dashes
+      const std::string_view value = is_flag ? word.substr(std::min(word.find('='), word.size() - 1) + 1) : word;
+      if (stopped->exit_code != 0) stopped->text = without_missing_name(stopped->text, value);
+    }
+    return model::Failure(std::move(*stopped));
+  }
   if (serve->count(kDetachFlag) != 0) return usage_error("--detach takes no value");
   for (const Setting& setting : all_settings()) {
     if (serve->count(std::string("--") + setting.name) == 0) continue;

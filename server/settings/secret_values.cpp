@@ -60,10 +60,11 @@ bool has_url_credentials(std::string_view value) {
 }
 
 std::string without_value(std::string_view message, std::string_view value) {
+  const std::string lower_value = model::lower_case(value);  // some settings quote their value in lower case
   std::string out;
   while (message.size() >= kSecretBytesMin) {
     size_t shared = kSecretBytesMin - 1;
-    while (shared < message.size() && value.contains(message.substr(0, shared + 1))) ++shared;
+    while (shared < message.size() && lower_value.contains(model::lower_case(message.substr(0, shared + 1)))) ++shared;
     const bool is_repeated = shared >= kSecretBytesMin;
     out.append(is_repeated ? model::kRedacted : message.substr(0, 1));
     message.remove_prefix(is_repeated ? shared : 1);

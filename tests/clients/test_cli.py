@@ -48,7 +48,7 @@ def test_version_and_help():
     (["serve", "--no-such-option"], "--no-such-option"),
     (["serve", "--port", "many"], "port"),
     (["serve", "--port", "70000"], "port"),
-    (["serve", "--in-memory", "--host", "no address at all"], "no address at all"),
+    (["serve", "--in-memory", "--host", "no address at all"], "host (the command line)"),
 ])
 def test_what_cannot_be_done_is_refused_by_name(arguments, named):
     refused = run(*arguments)

@@ -219,7 +219,7 @@ def test_text_columns_stay_text_in_the_files_that_have_them(stator, own_server, 
 def test_dates_and_decimals_are_read_as_the_options_say(stator, own_server, project):
     project.write({"template.yaml": stack(), "Orders.csv": 'id,placed,total\na,03/04/2024,"1,500"\n'})
     refusal = stator("serve", "--in-memory", "--port=0", "--admin-port=0", "--init", project.folder, code=1).stderr
-    assert "--init-dates month-first: say which, or --init-text placed to keep it as it is. Correct this, or start" in refusal
+    assert "--init-dates month-first: say which, or --init-text placed to keep it as it is». Correct this, or start" in refusal
     assert "with --init-decimal comma" in project.error("--init-dates", "day-first")
     assert "give day-first or month-first" in project.run("--init-dates", "iso", code=2).stderr
     assert "give point or comma" in project.run("--init-decimal", ",", code=2).stderr

@@ -104,8 +104,10 @@ def test_a_secret_in_any_setting_is_not_repeated(tmp_path, value):
     assert found == []
 
 
-def test_a_secret_as_the_file_of_settings_is_not_repeated():
-    assert "[redacted]: cannot be read" in commands.run("serve", "--config", SECRET).stdout
+@pytest.mark.parametrize("words", [["--config", SECRET], [SECRET], ["--dev", f"-----BEGIN {SECRET}"]])
+def test_a_secret_elsewhere_on_the_command_line_is_not_repeated(words):
+    error = commands.run("serve", *words).stdout
+    assert "[redacted]" in error and "planted" not in error
 
 
 @pytest.mark.parametrize("name", ["token", "secrets/of/stator/admin-token", "the-admin-token-of-stator.txt"])

@@ -118,7 +118,7 @@ def test_commands_of_triggers_inherit_no_secret(own_server, tmp_path):
 
 
 def test_the_stderr_of_a_trigger_is_one_bounded_line_of_the_log(own_server):
-    server = own_server(args=["--trigger-exec", "on"])
+    server = own_server(args=["--trigger-exec", "on", "--dev"])
     table = tables.create(server.client(), StreamSpecification=STREAM)
     server.client().put_item(TableName=table, Item={"pk": {"S": "a"}})
     command = r"(seq 100000; printf '\033[2J\nFORGED\n') >&2"

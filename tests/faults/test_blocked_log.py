@@ -82,7 +82,7 @@ def test_a_blocked_log_holds_up_nothing_and_its_dropped_lines_are_reported(tmp_p
         assert dropped > dropped_before
         assert [int(count) for count in re.findall(r"has dropped lines .* lines=(\d+)", log.text)] == [dropped]
         assert sent - dropped <= log.text.count("failed request id=") <= sent
-        assert "from the key command" in log.text and "serves the DynamoDB API" in log.text
+        assert "stderr of a command that prints keys" in log.text and "serves the DynamoDB API" in log.text
 
         request_id = raw_http.call(server.port, "ListTables", {}).headers["x-amzn-requestid"]
         wait_until(lambda: request_id in log.read(), "the log goes on")

@@ -47,7 +47,7 @@ TEST(TriggerRules, HostsThatTheOperatorNames) {
 TEST(TriggerRules, WhatIsGivenUpGoesNowhereElse) {
   api::Trigger trigger = calling("http://127.0.0.1/");
   trigger.on_failure = "http://example.com/";
-  EXPECT_THAT(refusal(TriggerRules(), *group_of(trigger)).value_or(""), HasSubstr("example.com"));
+  EXPECT_THAT(refusal(TriggerRules(), *group_of(trigger)).value_or(""), HasSubstr("destination of failures"));
 }
 
 TEST(TriggerRules, CommandsNeedTheOperatorsWord) {
