@@ -36,8 +36,9 @@ inline std::string adoption_state(Adoption adoption) {
                                          : "runs without an owner, because it was defined before --auth on";
 }
 
+// Only the JSON has the address for failures, which gets records too.
 inline std::string trigger_adoption_advice(const std::string& name) {
-  return "If you trust what `stator trigger list` shows for it, run `stator trigger adopt " + name + "`. Otherwise delete it.";
+  return "If you trust what `stator trigger list -o json` shows, run `stator trigger adopt " + name + "`. Otherwise delete it.";
 }
 
 // The ARN is left out: a stranger may have chosen it, and people paste the command into a shell.
