@@ -16,15 +16,16 @@
 #include "net/gateway/access_guard.h"
 #include "net/gateway/dispatcher.h"
 #include "os/mutex.h"
+#include "server/serve/port_guard.h"
 
 namespace stator::server {
 
 // Any thread, but only one calls the methods that start and stop it.
 class RequirementKeeper {
  public:
-  // `guard` outlives this.
-  RequirementKeeper(net::AccessGuard& guard, model::Protections own, model::WeakenedProtections weakened)
-      : guard_(guard), own_(own), weakened_(weakened) {}
+  // `guard` and `ports` outlive this.
+  RequirementKeeper(net::AccessGuard& guard, PortGuard& ports, model::Protections own, model::WeakenedProtections weakened)
+      : guard_(guard), ports_(ports), own_(own), weakened_(weakened) {}
 
   // NodeOptions::state_changed. Call it before the guard gets the state, so that no request passes between the two.
   void state_changed(std::shared_ptr<const cluster::ClusterState> state);
@@ -38,6 +39,8 @@ class RequirementKeeper {
   // Whether the node has tried to report, and has all that is required.
   bool ready() const { return reported_ && !guard_.is_too_weak(); }
   bool lacks(model::Protection which) const;
+  // Whether the cluster requires the strongest level.
+  bool is_required(model::Protection which) const;
   // Fills in the protections that this node has, and those that the cluster requires.
   void describe(net::ClusterDocument& document) const;
 
@@ -49,6 +52,7 @@ class RequirementKeeper {
   std::string refusal(const model::Protections& required) const;
 
   net::AccessGuard& guard_;
+  PortGuard& ports_;
   const model::Protections own_;
   const model::WeakenedProtections weakened_;
   std::atomic<bool> reported_{false};

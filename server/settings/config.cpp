@@ -11,6 +11,7 @@
 #include "net/link/link_identity.h"
 #include "server/settings/archive_address.h"
 #include "server/settings/protection_settings.h"
+#include "server/settings/secret_values.h"
 #include "server/settings/setting_agreement.h"
 #include "server/settings/setting_sources.h"
 #include "server/settings/setting_texts.h"
@@ -31,7 +32,7 @@ using Complaint = SettingError;
 using Draft = ConfigDraft;
 
 Complaint set_host(Draft& config, std::string_view text) {
-  if (text.empty()) return "give an address or a host name, as in 127.0.0.1 or 0.0.0.0";
+  if (text.empty() || text.find_first_of("/ @") != text.npos) return "give an address or a host name, as in 127.0.0.1 or 0.0.0.0";
   config.host = text;
   return {};
 }
@@ -277,6 +278,10 @@ constexpr std::array kSettings{
             "Origins of the web pages that may call the API, separated by commas; *: all [this machine's; all with --auth on]",
             [](Draft& config, std::string_view text) { return set_origins(config.cors_origins, text); },
             kSameOrigins, {.guard = kAllowsOrigins, .regions_inherit = true}},
+    Setting{"trusted-proxies", "STATOR_TRUSTED_PROXIES", "ADDRESS,...", "Network",
+            "IP addresses or networks of the load balancers that may name a client's address with the PROXY protocol",
+            [](Draft& config, std::string_view text) { return set_trusted_proxies(config.security, text); }, kOwn,
+            {.guard = kAllowsHosts}},
     Setting{"log-level", "STATOR_LOG_LEVEL", "LEVEL", "Options",
             "Level of the log on stderr: trace, debug, info, warn, error or off [info]", set_log_level, kOwn},
     Setting{"log-requests", "STATOR_LOG_REQUESTS", "WHICH", "Options",
@@ -286,7 +291,8 @@ constexpr std::array kSettings{
     Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE", "N", "Tables",
             "Partitions that a new table starts with, up to 64; 0 means one [0]", set_partitions_per_table,
             kSame<&Draft::partitions_per_table>},
-    Setting{"auth", "STATOR_AUTH", "on|off", "Security", "on or off: accept only signed requests that policies allow [off]",
+    Setting{"auth", "STATOR_AUTH", "on|off", "Security",
+            "on or off: accept only signed requests that policies allow, and close the other ports [off]",
             [](Draft& config, std::string_view text) { return set_auth(config.access, text); }, kEnforced,
             {.regions_inherit = true}},
     // The image sets this. STATOR_AUTH=off would override a configuration file that turns authentication on.
@@ -304,7 +310,7 @@ constexpr std::array kSettings{
             [](Draft& config, std::string_view text) { return set_master_key(config.security, text); }, kEnforced,
             {.path = kKeySource, .regions_inherit = true, .may_hold_secret = true}},
     Setting{"encrypt-data", "STATOR_ENCRYPT_DATA", "on|off", "Security",
-            "on or off: encrypt the data folder, or decrypt it [as the folder is; off for a new one]",
+            "on or off: encrypt the data folder with a --master-key outside it, or decrypt it [as the folder is; off for a new one]",
             [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, model::lower_case(text)); },
             kEnforced, {.regions_inherit = true}},
     Setting{"tls-cert", "STATOR_TLS_CERT", "PATH", "Security", "PEM certificate; the API and the admin port then use only HTTPS",
@@ -313,11 +319,12 @@ constexpr std::array kSettings{
     Setting{"tls-key", "STATOR_TLS_KEY", "PATH", "Security", "PEM key of that certificate [in the certificate's file]",
             [](Draft& config, std::string_view text) { return set_path(config.security.tls_key, text); }, kOwn,
             {.path = kPlainPath, .regions_inherit = true}},
-    Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "PATH", "Security", "File with a token that the admin port asks for",
+    Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "PATH", "Security",
+            "File with a token that the admin port asks for [with --auth on, a generated one in DATA-DIR/admin.token]",
             [](Draft& config, std::string_view text) { return set_path(config.security.admin_token_file, text); },
             kAllOrNone<&SecurityConfig::admin_token_file>, {.path = kPlainPath, .regions_inherit = true}},
     Setting{"metrics-token-file", "STATOR_METRICS_TOKEN_FILE", "PATH", "Security",
-            "File with a second token, which can only read /metrics",
+            "File with a second token, which can only read /metrics [with --auth on, a generated one in DATA-DIR/metrics.token]",
             [](Draft& config, std::string_view text) { return set_path(config.security.metrics_token_file, text); }, kOwn,
             {.path = kPlainPath, .regions_inherit = true}},
     Setting{"disk-reserve", "STATOR_DISK_RESERVE", "N", "Storage",
@@ -347,7 +354,8 @@ constexpr std::array kSettings{
     Setting{"trigger-hosts", "STATOR_TRIGGER_HOSTS", "HOST,...", "Streams and triggers",
             "Hosts whose webhooks triggers may call, as in loopback,hooks.example.com,10.0.0.7:9000; *: all [loopback]",
             set_trigger_hosts, kSame<&Draft::trigger_hosts>,
-            {.guard = kAllowsHosts, .guarded_default = [] { return ServeConfig().trigger_hosts.front(); }}},
+            {.guard = kAllowsHosts, .guarded_default = [] { return ServeConfig().trigger_hosts.front(); },
+             .may_hold_secret = true}},
     Setting{"throttling", "STATOR_THROTTLING", "on|off|strict", "Tables",
             "on, off or strict: refuse requests above the throughput of a table or of a slice of its keys; strict refuses hot "
             "keys within seconds [off]",
@@ -461,6 +469,9 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
     if (setting.traits.needs_cluster) config.of_a_cluster = setting.name;
     Complaint complaint = check_home_folder(value->second);
     if (complaint.empty()) complaint = setting.set(config, value->second);
+    if (complaint.empty() && !setting.traits.may_hold_secret && has_url_credentials(value->second))
+      complaint = "a URL must not have a user name or a password";
+    complaint = without_value(complaint, value->second);
     if (!complaint.empty()) return usage_error(std::string(setting.name) + " (" + std::string(source) + "): " + complaint).error;
   }
   return std::nullopt;
@@ -468,7 +479,7 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
 
 // Puts together what the sources said of the cluster, once all are read.
 model::Result<ServeConfig, Message> finish(Draft draft) {
-  if (auto complaint = contradiction(draft.security); !complaint.empty()) return usage_error(std::move(complaint));
+  if (auto complaint = contradiction(draft.security, draft.access.auth); !complaint.empty()) return usage_error(std::move(complaint));
   if (auto complaint = contradiction(draft.region); !complaint.empty()) return usage_error(std::move(complaint));
   if (!draft.address) {
     if (draft.of_a_cluster == nullptr) return static_cast<ServeConfig&&>(std::move(draft));

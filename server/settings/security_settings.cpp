@@ -8,6 +8,18 @@
 #include "model/text.h"
 
 namespace stator::server {
+namespace {
+
+// Browsers send an origin without a slash and without the scheme's default port, and in lower case.
+std::string origin_as_browsers_send_it(std::string_view origin) {
+  const std::string lower = model::lower_case(model::trimmed_end(origin, "/"));
+  for (const auto& [scheme, port] : {std::pair<std::string_view, std::string_view>{"http://", ":80"}, {"https://", ":443"}}) {
+    if (lower.starts_with(scheme)) return lower.substr(0, lower.size() - (lower.ends_with(port) ? port.size() : 0));
+  }
+  return std::string(origin.ends_with("://") ? origin : model::trimmed_end(origin, "/"));
+}
+
+}  // namespace
 
 std::string set_master_key(SecurityConfig& config, std::string_view text) {
   using Kind = KeySource::Kind;
@@ -41,7 +53,18 @@ std::string set_origins(std::vector<std::string>& origins, std::string_view text
       origins = {origin};
       return {};
     }
-    origins.push_back(origin);
+    origins.push_back(origin_as_browsers_send_it(origin));
+  }
+  return {};
+}
+
+std::string set_trusted_proxies(SecurityConfig& config, std::string_view text) {
+  config.trusted_proxies.clear();
+  for (const std::string& one : model::comma_separated(text)) {
+    const auto network = model::parse_ip_network(one);
+    if (!network) return "'" + one + "' is neither an IP address nor a network, as in 10.0.0.5 or 10.0.1.0/24";
+    if (network->bits == 0) return "'" + one + "' would let every client choose its address: name only the load balancers";
+    config.trusted_proxies.push_back(*network);
   }
   return {};
 }
@@ -61,10 +84,10 @@ std::string set_path(std::string& path, std::string_view text) {
   return {};
 }
 
-std::string contradiction(const SecurityConfig& config) {
+std::string contradiction(const SecurityConfig& config, bool auth) {
   if (config.tls_cert.empty() && !config.tls_key.empty()) return "tls-key needs tls-cert, the certificate that it belongs to";
-  if (!config.metrics_token_file.empty() && config.admin_token_file.empty())
-    return "metrics-token-file needs admin-token-file: without that, the admin port asks for no token";
+  if (!config.metrics_token_file.empty() && config.admin_token_file.empty() && !auth)
+    return "metrics-token-file needs admin-token-file or auth on: without those, the admin port asks for no token";
   if (config.cluster_tls != net::LinkTlsMode::kOff && config.cluster_certs.empty())
     return "cluster-tls needs cluster-certs, a folder that `stator cluster certs` has made";
   return {};

@@ -10,6 +10,7 @@
 #include "cli/cluster/local/launcher.h"
 #include "cli/options/serve_options.h"
 #include "model/text.h"
+#include "server/serve/master_key_place.h"
 #include "server/serve/open_server.h"
 #include "server/settings/admin_tokens.h"
 #include "server/settings/aws_settings.h"
@@ -227,9 +228,7 @@ model::Result<std::string, std::string> check_secrets(const ClusterState& state,
     }
     key_id = keys->id();
   }
-  if (!security.admin_token_file.empty()) {
-    if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
-  }
+  if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
   if (!security.tls_cert.empty()) {
     const auto tls =
         net::TlsCredentials::load({.certificate = security.tls_cert, .key = security.tls_key_file(), .authority = {}});
@@ -240,6 +239,13 @@ model::Result<std::string, std::string> check_secrets(const ClusterState& state,
       return model::Failure("cluster-certs: " + tls.error());
   }
   return key_id;
+}
+
+model::Result<void, std::string> check_key_for_new_encryption(const ClusterFolder& folder, const ClusterState& state) {
+  const auto config = parse_stored(state);
+  if (!config || !config->security.encrypt_data.value_or(false)) return {};
+  const auto keys = read_master_keys(config->security.master_key, environment_variable);
+  return check_master_key_is_outside(folder.path(), config->security.master_key, keys ? &*keys : nullptr);
 }
 
 model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, ClusterState& state,
@@ -265,6 +271,10 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
   const auto checked = check_secrets(state, environment_variable);
   if (!checked) return model::Failure(checked.error() + "; no node was started or stopped");
   state.master_key_id = *checked;
+  if (std::ranges::none_of(state.nodes, is_encrypted)) {
+    if (const auto outside = check_key_for_new_encryption(folder, state); !outside)
+      return model::Failure(outside.error() + "; no node was started or stopped");
+  }
   // A new node would refuse this too, but only after the setting was stored.
   const bool starts_new_node = command.verb == ClusterVerb::kAdd || !folder.holds_node_data();
   if (const auto config = parse_stored(state); config && starts_new_node) {
@@ -335,6 +345,8 @@ VariableChanges node_variables(const ClusterState& state, Resources machine) {
   changes["STATOR_CORES"] = std::to_string(share.cores);
   changes["STATOR_MEMORY"] = std::to_string(share.memory_bytes);
   changes[kInitIsOptionalVariable] = state.init_must_load ? std::nullopt : std::optional<std::string>("1");
+  // prepare_settings() has checked the place of the key for the cluster as a whole.
+  changes[kInheritsEncryptionVariable] = "1";
   // The endpoint learns at once that a node stops.
   if (!state.settings.contains("drain-delay")) changes["STATOR_DRAIN_DELAY"] = "0";
   return changes;
