@@ -229,8 +229,6 @@ void Gateway::handle_call(Exchange exchange) {
   if (auto unpacked = BodyParser::unpack_body(exchange); !unpacked)
     return responder_.error(std::move(exchange), &served, unpacked.error());
   auto request = parser_.parse_from_client(exchange, served);
-  if (request && !*caller && served.rule != nullptr && served.rule->resources.lasting)
-    request = with_requester(exchange, served, {});
   if (!request) return responder_.error(std::move(exchange), &served, request.error());
   if (!*caller) return execute(std::move(exchange), served, std::move(request).value(), start, nullptr);
   authorize_and_execute(std::move(exchange), served, *caller, std::move(request).value(), start, false);
@@ -248,7 +246,10 @@ void Gateway::authorize_and_execute(Exchange exchange, const ServedOperation& se
     });
   }
   if (served.rule->resources.lasting) {
-    auto signed_for = with_requester(exchange, served, access::encode_requester(access::Requester(*caller, circumstances)));
+    api::json::prepend_member(api::kRequesterMember, access::encode_requester(access::Requester(*caller, circumstances)),
+                              exchange.request().body);
+    api::json::prepend_member(api::kAuthorField, api::kUserAuthor, exchange.request().body);
+    auto signed_for = parser_.parse(exchange, served);
     if (!signed_for) return responder_.error(std::move(exchange), &served, signed_for.error());
     request = std::move(*signed_for);
   }
@@ -256,14 +257,6 @@ void Gateway::authorize_and_execute(Exchange exchange, const ServedOperation& se
   if (!access::lists_groups(*request)) return execute(std::move(exchange), served, std::move(request), start, std::move(*tables));
   ReadableGroups filter(dispatcher_, *options_.guard, access::Requester(*caller, circumstances));
   execute(std::move(exchange), served, std::move(request), start, std::move(*tables), &filter);
-}
-
-api::Result<api::RequestPtr> Gateway::with_requester(Exchange& exchange, const ServedOperation& served,
-                                                     std::string_view requester) {
-  std::string& body = exchange.request().body;
-  api::json::prepend_member(api::kRequesterMember, requester, body);
-  api::json::prepend_member(api::kAuthorField, requester.empty() ? std::string_view() : api::kUserAuthor, body);
-  return parser_.parse(exchange, served);
 }
 
 CallContext Gateway::context(Exchange& exchange, steady_clock::time_point start) {

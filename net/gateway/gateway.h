@@ -44,8 +44,6 @@ class Gateway final : public HttpHandler {
   void catch_up(Exchange exchange, UniqueFunction<void(Exchange)> then);
   void authorize_and_execute(Exchange exchange, const ServedOperation& served, AccessGuard::CallerPtr caller,
                              api::RequestPtr request, std::chrono::steady_clock::time_point start, bool caught_up);
-  // Parses a lasting request again, with its requester, which is empty without authentication. No client can name another.
-  api::Result<api::RequestPtr> with_requester(Exchange& exchange, const ServedOperation& served, std::string_view requester);
   // What the tail reads through; null: anybody may read.
   api::Result<std::shared_ptr<Dispatcher>> authorize_tail(Exchange& exchange, std::string_view table);
   void tail(Exchange exchange);
