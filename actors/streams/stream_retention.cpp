@@ -137,10 +137,12 @@ void StreamRetention::trim(const JobStep& step) {
       if (empties) emptied.insert(partition->id);
     }
   }
-  auto horizon_of = [held = std::move(held), streamed = std::move(streamed), emptied = std::move(emptied), horizon, old,
-                     clock](storage::ChangesId id) {
+  auto horizon_of = [held = std::move(held), streamed = std::move(streamed), emptied = std::move(emptied), horizon,
+                     old](storage::ChangesId id) {
     const auto found = held.find(id.partition);
     const model::Stamp gone = found == held.end() ? horizon : found->second;
+    // The trim may have waited for seconds, and the records of that time must not pass for ones from the future.
+    const model::Stamp clock{median_clock_micros()};
     return storage::ChangeLog::Horizon{gone, std::max(old, gone),
                                        streamed.contains(id.partition) ? cluster::end_of_records : nullptr,
                                        emptied.contains(id.partition) ? std::optional(clock) : std::nullopt};
