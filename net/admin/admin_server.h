@@ -22,7 +22,8 @@ struct AdminAccess {
   std::shared_ptr<AdminToken> token;               // as in `Authorization: Bearer TOKEN`; null: none is asked for
   std::shared_ptr<AdminToken> metrics_token = {};  // a second token, for AdminCaller::kScraper; null: none
   monitoring::AuditLog* audit = nullptr;  // gets commands and refusals; it outlives the answers of all commands
-  std::function<bool()> demands_token = nullptr;  // while it returns false, callers without `token` count as on a port that has none
+  // While it returns false, a caller without `token` is treated as on a port that has none. Null: always true.
+  std::function<bool()> demands_token = nullptr;
 };
 
 class AdminServer final : public HttpHandler {

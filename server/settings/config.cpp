@@ -479,7 +479,8 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
 
 // Puts together what the sources said of the cluster, once all are read.
 model::Result<ServeConfig, Message> finish(Draft draft) {
-  if (auto complaint = contradiction(draft.security, draft.access.auth); !complaint.empty()) return usage_error(std::move(complaint));
+  if (auto complaint = contradiction(draft.security, draft.access.auth); !complaint.empty())
+    return usage_error(std::move(complaint));
   if (auto complaint = contradiction(draft.region); !complaint.empty()) return usage_error(std::move(complaint));
   if (!draft.address) {
     if (draft.of_a_cluster == nullptr) return static_cast<ServeConfig&&>(std::move(draft));

@@ -210,9 +210,9 @@ def test_the_log_names_who_was_refused_and_no_secret(guarded):
     assert key["SecretAccessKey"] not in log and "a secret of the item" not in log
 
 
-def test_commands_come_from_this_machine_alone(guarded):
-    """A page in a browser can neither set the header nor call itself localhost."""
-    connection = http.client.HTTPConnection("127.0.0.1", guarded.server.admin_port, timeout=DEADLINE_S)
+def test_commands_come_from_this_machine_alone(server):
+    """A page in a browser can neither set the header nor call itself localhost. That is all that guards a port without a token."""
+    connection = http.client.HTTPConnection("127.0.0.1", server.admin_port, timeout=DEADLINE_S)
     command = json.dumps({"Command": "AddKey", "Owner": "root"})
     for headers in ({}, {"Host": "evil.example", "X-Stator-Command": "1"}, {"Host": "127.0.0.1.evil.example", "X-Stator-Command": "1"}):
         connection.request("POST", "/access", command, headers)

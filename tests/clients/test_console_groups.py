@@ -53,6 +53,7 @@ def test_a_group_is_rewound_and_deleted_but_not_by_a_reader(console, own_server,
     def open_as(key):
         console.page.goto("about:blank")
         console.open(f"http://127.0.0.1:{server.admin_port}", "streams")
+        console.enter_token(server.token_file)
         console.sign_in(key)
 
     with contextlib.ExitStack() as stack:

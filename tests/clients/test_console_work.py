@@ -444,6 +444,7 @@ def test_a_limited_user_is_refused_every_action(console, own_server, tmp_path):
     reads = [f"dynamodb:{action}" for action in ("Describe*", "List*", "GetItem", "Scan")]
     reader = access.user("reader", [allow(reads)])
     show(console, server, "tables")
+    console.enter_token(server.token_file)
     console.sign_in(reader)
     expect(dialog(console)).to_have_count(0)
 

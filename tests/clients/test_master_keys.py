@@ -86,7 +86,7 @@ def test_a_restart_without_a_needed_key_is_reported(own_server, tmp_path):
     assert server.stop() == 0
 
     def says(path, text):
-        return text in raw_http.request(server.admin_port, "GET", path, None, {}).body
+        return text in raw_http.request(server.admin_port, "GET", path, None, server.admin_headers()).body
 
     write_keys(source, NEW)
     server.start()
@@ -150,7 +150,7 @@ def test_a_cluster_retires_its_key_despite_steps_out_of_order(own_cluster):
         write_keys(source, NEW)
     (left,) = json.loads(first.run("master-key", "status", "--check", "--output", "json"))["keys"]
     assert left["current_on"] == [1, 2, 3]
-    assert left["needed_for"] == ["access keys", "data folders", "temporary keys", "the archive"]
+    assert left["needed_for"] == ["access keys", "data folders", "temporary keys", "the archive", "tokens"]
     cluster.stop()
     cluster.start()
     wait_until(lambda: all(is_accepted(node, key) for node in nodes for key in keys), "all keys work without the old master key")

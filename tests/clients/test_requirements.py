@@ -93,7 +93,7 @@ def test_damage_and_a_repair_do_not_switch_auth_off(own_server, tmp_path):
 
 
 def test_a_node_with_less_than_is_required_serves_no_client(started, tmp_path):
-    nodes = started(Nodes([Place(tmp_path / f"node-{number}", args=list(AUTH)) for number in (1, 2, 3)]))
+    nodes = started(Nodes([Place(tmp_path / f"node-{number}", args=list(AUTH), environment=KEY) for number in (1, 2, 3)]))
     place = nodes.places[2]
     wait_until(lambda: "auth=on" in nodes.says(3)["required"], "auth is required")
     nodes.terminate(3)
@@ -132,6 +132,7 @@ def test_the_status_of_a_launchers_folder_names_a_weak_node_that_joined_by_hand(
     join = ["--cluster-addr", f"127.0.0.1:{free_ports(1)[0]}", "--join", f"127.0.0.1:{cluster.state()['nodes'][0]['link_port']}"]
     ports = [word for flag, port in zip(("--port", "--admin-port"), free_ports(2), strict=True) for word in (flag, str(port))]
     command = [cluster.binary, "serve", "--data-dir", tmp_path / "joined", *ports, *join]
+    command += ["--master-key", cluster.node_folder(1) / "master.key"]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as joined:
         try:
             wait_until(lambda: "node 4 serves no clients" in cluster.run("status").stdout, "the status names the node")
@@ -244,7 +245,8 @@ def test_replication_with_a_weakened_region_pauses_and_loses_nothing(started, tm
 
 def test_a_weakened_node_waits_until_no_node_claims_the_protection_to_another_region(started, tmp_path):
     def place(number):
-        return Place(tmp_path / f"node-{number}", args=["--region", WEST, "--region-addr", f"127.0.0.1:{free_ports(1)[0]}", *AUTH])
+        args = ["--region", WEST, "--region-addr", f"127.0.0.1:{free_ports(1)[0]}", *AUTH]
+        return Place(tmp_path / f"node-{number}", args=args, environment=KEY)
 
     def of_west(*words, stdin=""):
         command = [west.binary, "region", *words, "--admin", f"http://127.0.0.1:{west.places[0].admin_port}"]

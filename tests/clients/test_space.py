@@ -148,7 +148,7 @@ def test_users_cannot_lift_a_limit(own_server):
     lift = {"command": "clear-limit", "name": table}
     for service in ("DynamoDB_20120810", "Stator_20261224"):
         assert access.call(key, service + ".ChangeSpace", lift).error_name() == "UnknownOperationException"
-    assert raw_http.request(access.server.admin_port, "POST", "/space", json.dumps(lift).encode(), {}).status == 403
+    assert raw_http.request(access.server.admin_port, "POST", "/space", json.dumps(lift).encode(), {}).status == 401
     client.delete_table(TableName=table)
     client.get_waiter("table_not_exists").wait(TableName=table, WaiterConfig={"Delay": 1})
     tables.create(client, name=table)

@@ -9,6 +9,7 @@ from harness.access import Access
 from harness.drill import Drill, settled_leader
 from harness.nodes import Place
 from harness.partial_faults import SICK_DISKS
+from harness.secured_nodes import make_secrets
 from harness.slow_disk import HANG_MS, SlowDisk
 from harness.waiting import wait_until
 from harness.workload import ignoring_outages
@@ -83,8 +84,10 @@ def test_a_stall_of_all_disks_fails_the_probes_and_moves_no_leadership(own_nodes
 
 def test_a_node_with_the_wrong_master_key_takes_no_clients(own_nodes, tmp_path):
     right_key = secrets.token_hex(32)
-    args = ["--auth", "on", "--master-key", "env:THE_KEY"]
-    nodes = own_nodes([Place(tmp_path / f"node-{number}", args=args, environment={"THE_KEY": right_key}) for number in (1, 2, 3)])
+    certs = make_secrets(tmp_path / "certs", "1")  # Without a certificate, such a node could not connect to the others.
+    args = ["--auth", "on", "--master-key", "env:THE_KEY", "--cluster-tls", "required", "--cluster-certs", str(certs)]
+    places = [Place(tmp_path / f"node-{number}", args=args, environment={"THE_KEY": right_key}) for number in (1, 2, 3)]
+    nodes = own_nodes(places, init_args=["--certs", certs])
     third = nodes.places[2]
     access = Access(types.SimpleNamespace(binary=nodes.binary, admin_port=third.admin_port, endpoint=f"http://127.0.0.1:{third.port}"))
     user = access.user("app", rights=True)

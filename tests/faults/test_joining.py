@@ -32,6 +32,8 @@ def wait_for_problem(nodes, number, text):
 @pytest.mark.parametrize("auth", ["off", "on"])
 def test_a_node_without_a_cluster_tells_clients_what_is_missing(own_server, tmp_path, auth):
     args = ["--node-id", "1", "--cluster-addr", f"127.0.0.1:{free_ports(1)[0]}", "--auth", auth]
+    (tmp_path / "key").write_text("1" * 64)
+    args += ["--master-key", tmp_path / "key"]
     response = raw_http.call(own_server(data_dir=tmp_path / "data", args=args, watched=False).port, "ListTables", {})
     assert response.status == 503 and b"stator cluster init" in response.body
 

@@ -50,6 +50,10 @@ class Console:
     def open(self, admin, view=""):
         self.page.goto(f"{admin}/console#/{view}")
 
+    def enter_token(self, path):
+        self.page.get_by_label("Admin token").fill(path.read_text().strip())
+        self.press("Open the console")
+
     def follow(self, link):
         """A click returns before the console has handled it. Until then, a locator would find the elements of the previous view."""
         self.page.evaluate("() => { onhashchange = () => { window.handledHash = location.hash; }; onhashchange(); }")

@@ -77,7 +77,11 @@ class Nodes(BaseCluster):
     def _run(self, *words):
         peers = ",".join(place.link_address for place in self.places)
         command = [*self.places[0].before, self.binary, "cluster", *words, "--peers", peers]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S)
+        first = self.places[0]  # The command gets its master key.
+        environment = os.environ | {name: value for name, value in first.environment.items() if "KEY" in name}
+        if "--master-key" in first.args:
+            environment["STATOR_MASTER_KEY"] = str(first.args[first.args.index("--master-key") + 1])
+        done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, env=environment)
         assert done.returncode == 0, done.stdout + done.stderr + self.log_tail()
 
     def stop(self):
