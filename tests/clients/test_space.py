@@ -7,6 +7,7 @@ import re
 import pytest
 from harness import commands, raw_http, tables
 from harness.access import Access
+from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
 
 MIB = 1024 * 1024
@@ -117,7 +118,8 @@ def test_stream_records_are_counted_and_discarded(own_cluster):
     wait_until(lambda: all(stored(number) < 2 * MIB for number in cluster.numbers), "all nodes have discarded the records")
     assert tables.refusal(streams.get_records, ShardIterator=reader)[0] == "TrimmedDataAccessException"
     wait_for_puts(cluster, table, 200)
-    assert streams.get_records(ShardIterator=oldest_iterator(streams, arn))["Records"][0]["eventName"] == "INSERT"
+    # The discard closes the shard within seconds, so the new records may be in the next one.
+    assert {record["eventName"] for record in StreamReader([streams], arn).read_until(60)} == {"INSERT"}
 
     client.delete_table(TableName=other)
     wait_until(lambda: mebibytes(cluster, other, deleted=True) == [0, 0, 1, 0], "the deleted table is listed")
