@@ -23,15 +23,9 @@ const model::Table& standard_groups_table() {
   return table;
 }
 
-// With other keys or limits, the table would stop the groups of all streams.
-bool creates_standard_groups_table(const Demand& demand, const api::Request& request) {
-  if (demand.action != "dynamodb:CreateTable" || request.operation != &api::kCreateTable) return false;
-  const auto& created = static_cast<const api::CreateTableRequest&>(request);
-  return created.table == standard_groups_table() && !created.stream;
-}
-
-bool only_describes(std::string_view action) {
-  return action.starts_with("dynamodb:Describe") || action.starts_with("dynamodb:List") || action == "dynamodb:GetResourcePolicy";
+bool reaches_no_group(std::string_view action) {
+  return action.starts_with("dynamodb:Describe") || action.starts_with("dynamodb:List") ||
+         action == "dynamodb:GetResourcePolicy" || action == "dynamodb:CreateTable";
 }
 
 // Empty unless the demand is limited to these partition keys.
@@ -61,9 +55,9 @@ const model::Table* last_table_with_stream(const api::TableView& tables, std::st
 
 Demands group_demands(const api::TableView& tables, const Demand& demand, const api::Request* request) {
   // Another region decides about its own table.
-  if (only_describes(demand.action) || !demand.region.empty()) return {};
+  if (reaches_no_group(demand.action) || !demand.region.empty()) return {};
   if (request == nullptr) return reaching_all_groups(tables);
-  if (lists_groups(*request) || creates_standard_groups_table(demand, *request)) return {};
+  if (lists_groups(*request)) return {};
   Demands demands;
   for (const std::string& group : named_groups(tables, demand, *request)) demands.push_back(reaching_group(tables, group));
   if (demands.empty()) return reaching_all_groups(tables);
@@ -71,9 +65,13 @@ Demands group_demands(const api::TableView& tables, const Demand& demand, const 
 }
 
 bool lists_groups(const api::Request& request) {
-  if (request.operation != &api::kScan || request.table_name != api::kGroupsTable) return false;
-  const auto& scan = static_cast<const api::ScanRequest&>(request);
-  return !scan.index_name && !scan.projection && !scan.count_only;
+  if (request.operation->kind() != api::OperationKind::kPage || request.table_name != api::kGroupsTable) return false;
+  const auto& page = static_cast<const api::PageRequest&>(request);
+  return page.condition_on_keys() == nullptr && !page.index_name && !page.projection && !page.count_only;
+}
+
+Demands creating_groups_table(const api::TableView& tables, const api::CreateTableRequest& request) {
+  return request.table == standard_groups_table() && !request.stream ? Demands() : reaching_all_groups(tables);
 }
 
 Demand reaching_group(const api::TableView& tables, std::string_view group) {

@@ -6,6 +6,7 @@
 
 #include "api/access/demand.h"
 #include "api/operation.h"
+#include "api/operations/tables/create_table.h"
 
 namespace stator::access {
 
@@ -15,6 +16,9 @@ Demands group_demands(const api::TableView& tables, const Demand& demand, const 
 // Whether the request is a Scan for whole rows of that table. It has no group_demands(), so its pages must be filtered
 // (net/gateway/readable_groups.h).
 bool lists_groups(const api::Request& request);
+
+// With other keys or limits than those that consumers give it, the table would stop the groups of all streams.
+Demands creating_groups_table(const api::TableView& tables, const api::CreateTableRequest& request);
 
 // `group` is a row's partition key, "TABLE/GROUP".
 Demand reaching_group(const api::TableView& tables, std::string_view group);

@@ -5,8 +5,10 @@
 #include <algorithm>
 
 #include "api/access/bulk_demands.h"
+#include "api/access/group_demands.h"
 #include "api/access/request_facts.h"
 #include "api/arn.h"
+#include "api/internal/groups_table.h"
 #include "api/internal/trigger_operations.h"
 #include "api/operations/backups/export_operations.h"
 #include "api/operations/backups/import_operations.h"
@@ -173,12 +175,13 @@ void on_tagged_table(const Rule& rule, const Request& request, const TableView& 
   add_server_tag_demand(request, out);
 }
 
-void on_new_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
+void on_new_table(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
   const auto& created = static_cast<const api::CreateTableRequest&>(request);
   add_demand(out, rule, request.table_name);
   if (!created.table.tags.empty()) add_demand(out, "dynamodb:TagResource", kRequestTags, request.table_name);
   add_server_tag_demand(request, out);
   if (!created.resource_policy.empty()) add_demand(out, "dynamodb:PutResourcePolicy", kRequestTags, request.table_name);
+  if (request.table_name == api::kGroupsTable) std::ranges::move(creating_groups_table(tables, created), std::back_inserter(out));
 }
 
 // The other region does not authorize again, so the caller needs here what AWS asks of it there ("Using IAM with global tables").

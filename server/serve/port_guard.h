@@ -40,7 +40,7 @@ class PortGuard {
   // For NodeOptions. An upgraded member needs the first, because its peers cannot confirm its state through a closed port.
   void state_opened(const cluster::ClusterState& state);
   void state_changed(std::shared_ptr<const cluster::ClusterState> state);
-  // Stores the tokens if the ports are closed and none are stored. Blocks. If it fails, the node must not report its protections yet.
+  // Stores the tokens if the ports are closed and none are stored. Blocks. After a failure, do not report the protections yet.
   bool settle(net::Dispatcher& node, const std::stop_token& stop);
 
   // Empty without --auth on.
