@@ -57,7 +57,7 @@ std::string_view connection_fault_advice(ConnectionFault fault) {
              "decommission it.";
     case ConnectionFault::kNoCommonKey:
       return "Find the node that reaches no other; it may be the one that you asked. Give it the others' --master-key and "
-             "--cluster-tls, and restart only that node.";
+             "--cluster-tls, and restart only that node. To turn on --auth, first give all nodes the key.";
     case ConnectionFault::kNoCertificate:
       return "Find the node that reaches no other; it may be the one that you asked. Give it the others' --cluster-tls and "
              "--cluster-certs, and restart only that node.";

@@ -95,6 +95,7 @@ model::Result<void, std::string> collect_routes(const ReportedNode& node, const 
       return model::Failure(node.port->url + " is another server from here");
     const std::string name = node.name + "/" + std::string(file);
     auto contents = path == "/requests" ? requests_without_details(response->body) : std::optional(response->body);
+    if (path == "/log") contents = server::redacted_log(response->body);  // release 0.2.0 sends its lines as they are
     if (response->status == 200 && contents) {
       report.files[name] = std::move(*contents);
     } else if (response->status == 404) {

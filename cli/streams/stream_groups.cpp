@@ -76,7 +76,8 @@ model::Result<consumers::GroupRecord, std::string> find_group(const StreamComman
            (!command.kind.empty() && consumers::group_kind(name) != command.kind);
   });
   if (groups->empty())
-    return model::Failure("table " + command.table + " has no group " + command.group + "; `stator stream groups` lists them");
+    return model::Failure("table " + command.table + " has no group " + command.group +
+                          ", or you may not read its stream; `stator stream groups` lists the groups");
   if (groups->size() > 1 && std::ranges::any_of(*groups, is_plain))
     return model::Failure("more than one consumer is named " + command.group + ": choose one with --kind");
   return std::move(groups->back());

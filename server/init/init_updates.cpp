@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/internal/adoption.h"
 #include "api/json_fields.h"
 #include "api/operations/shared/requester.h"
 #include "api/validation.h"
@@ -131,8 +132,21 @@ model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const 
     const bool is_new = stored == existing->end();
     if (!is_new) trigger = updated_trigger(std::move(trigger), *stored);
     const bool keeps_settings = !is_new && trigger == *stored;
+    // An update would adopt the trigger, and with it an address for failures that the template does not vouch for.
+    if (!is_new && !stored->adoption.empty() && !stored->on_failure.empty()) {
+      target.observer.warn(trigger.table, "the trigger " + trigger.name +
+                                              " is left as it is, because it got an address for failures before --auth on. " +
+                                              api::trigger_adoption_advice(trigger.name));
+      continue;
+    }
     if (is_defined_by_init(trigger, target)) trigger.author = api::kInitAuthor;
-    if (!is_new && trigger == *stored) continue;
+    if (!is_new && trigger == *stored) {
+      if (stored->adoption == api::kAdoptionRequired) {
+        target.observer.warn(trigger.table, "the trigger " + trigger.name + " " + api::adoption_state(api::Adoption::kRequired) +
+                                                ". " + api::trigger_adoption_advice(trigger.name));
+      }
+      continue;
+    }
     const auto store = [&] { return api.call(is_new ? "CreateTrigger" : "UpdateTrigger", api::trigger_json(trigger)); };
     auto done = store();
     // A limit is refused until an upgrade is finalized, which must not keep an upgraded node from starting.

@@ -60,6 +60,11 @@ void GeneratedTokens::start_writing() {
   write_files();
 }
 
+void GeneratedTokens::restore_files() {
+  const os::MutexLock lock(mutex_);
+  if (writes_) write_files();
+}
+
 std::string GeneratedTokens::secret() const {
   const os::MutexLock lock(mutex_);
   return secret_;
@@ -67,7 +72,7 @@ std::string GeneratedTokens::secret() const {
 
 void GeneratedTokens::adopt(std::string_view secret) {
   const os::MutexLock lock(mutex_);
-  if (secret == secret_ && write_error_.empty()) return;
+  if (secret == secret_) return;
   secret_ = secret;
   serve_secret();
   if (writes_) write_files();

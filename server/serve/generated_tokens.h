@@ -18,9 +18,11 @@ class GeneratedTokens {
 
   // From now on the files are kept up to date. REQUIRES: this process owns the folder.
   void start_writing();
+  // Writes each file that does not have its token. Does nothing before start_writing().
+  void restore_files();
   // Both tokens as one secret, to be shared with the other nodes.
   std::string secret() const;
-  // Changes to the tokens of such a secret. Also repeats a write that has failed.
+  // Changes to the tokens of such a secret.
   void adopt(std::string_view secret);
 
   // Empty if a setting names the admin token.

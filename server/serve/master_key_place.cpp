@@ -68,6 +68,14 @@ std::optional<std::string> named_file_inside(const KeyedFolder& folder, const Ke
   return std::nullopt;
 }
 
+// Only then are `files` mere copies. A command or a variable may take its key from one of them.
+bool has_all_keys_outside(const KeySource& source, const model::MasterKeys* keys, const std::set<std::string>& files) {
+  return source.kind == KeySource::Kind::kFile && keys != nullptr && std::ranges::all_of(files, [&](const std::string& file) {
+           const auto held = read_master_keys({KeySource::Kind::kFile, file}, {});
+           return held && std::ranges::all_of(held->ids(), [&](const std::string& id) { return keys->has(id); });
+         });
+}
+
 // With a pattern for those of the launcher's nodes, since nodes may be added before the command is run.
 std::string shell_words_for(const KeyedFolder& folder, const std::set<std::string>& files) {
   std::set<std::string> words;
@@ -89,7 +97,7 @@ std::optional<std::string> steps_to_move_master_key(const std::string& folder, c
   const auto named = named_file_inside(place, source);
   if (named) files.insert(*named);
   if (files.empty()) return std::nullopt;
-  if (!named && source.kind != KeySource::Kind::kNone)
+  if (!named && has_all_keys_outside(source, keys, files))
     return "Make sure that the key has a backup, delete its copy in the folder with `rm " +
            model::joined(files, " ", shell_quoted) + "`, and start again";
   const std::string owner =

@@ -65,14 +65,19 @@ void PortGuard::node_has_started() {
   if (tokens_) tokens_->start_writing();
 }
 
+void PortGuard::restore_token_files() {
+  if (tokens_) tokens_->restore_files();
+}
+
 std::function<bool()> PortGuard::closed() const {
   return [this] { return closed_.load(); };
 }
 
 bool PortGuard::may_stay_open(const cluster::ClusterState& state) const {
   if (is_marked_ || stored_tokens_document(state) != nullptr || (config_.cluster && !state.bootstrapped())) return false;
-  return state.active_version < kAdminTokensFormatVersion ||
-         api::find_requirements(cluster::StateView(state)).required.is_strongest(model::Protection::kAuth);
+  if (state.active_version < kAdminTokensFormatVersion) return true;
+  const api::Requirements stored = api::find_requirements(cluster::StateView(state));
+  return stored.required.is_strongest(model::Protection::kAuth) && !stored.pauses_anonymous;
 }
 
 void PortGuard::mark_folder() {
@@ -128,13 +133,16 @@ void PortGuard::add_problems(const std::string& node, monitoring::Problems& prob
   if (const auto ports = ports_without_own_protection(config_); !closed_ && !ports.empty()) {
     problems.push_back(make_problem(monitoring::ProblemKind::kWeakProtections, node,
                                     node + " has --auth on, but strangers can still use " + model::joined(ports, " and ")));
-    problems.back().advice =
-        "Finish the upgrade from 0.2.0, and run `stator cluster close-ports`. Prometheus then needs a token.";
+    const os::MutexLock lock(mutex_);
+    const bool is_finalized = state_ && state_->active_version >= kAdminTokensFormatVersion;
+    problems.back().advice = is_finalized ? "Run `stator cluster close-ports`. Prometheus then needs a token."
+                                          : "Upgrade all nodes, and run `stator cluster finalize-version` and then `stator "
+                                            "cluster close-ports`. Prometheus then needs a token.";
   }
   if (const std::string error = tokens_->write_error(); !error.empty()) {
     problems.push_back(make_problem(monitoring::ProblemKind::kReloadFailing, "tokens of " + node,
                                     node + " cannot write the tokens of its admin port: " + error));
-    problems.back().advice = "Make room or correct the permissions, and restart the node; or give it --admin-token-file.";
+    problems.back().advice = "Make room or correct the permissions, or give the node --admin-token-file.";
     problems.back().blocks_restarts = false;
   }
 }

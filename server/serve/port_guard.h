@@ -1,9 +1,9 @@
 // PortGuard: with --auth on, closes the admin port, the port between nodes and the port for regions to strangers.
 //
-// The nodes share their generated tokens through group 0. A node stores its own there before it reports that it has auth, and the
-// first to arrive stay. So data that requires auth and has no tokens comes from release 0.2.0, whose operators have not handed
-// out any. Its ports stay open until `stator cluster close-ports` stores them. A node that does not know yet keeps its ports
-// closed. Any thread.
+// The nodes share their generated tokens through group 0. Each stores its own there, and the first to arrive stay. The ports are
+// open in two cases. Until an upgrade is finalized, nodes of release 0.2.0 must be able to connect. And if that release has
+// turned auth on, the operators have not handed out any tokens, so the ports wait for `stator cluster close-ports`. A node that
+// does not know yet keeps its ports closed. Any thread.
 #pragma once
 
 #include <atomic>
@@ -33,6 +33,9 @@ class PortGuard {
   void guard_admin_port(net::AdminAccess& access, const std::string& token_prefix);
   void before_node_starts(std::shared_ptr<const model::MasterKeys> keys);
   void node_has_started();
+
+  // Writes those files again that were deleted or edited.
+  void restore_token_files();
 
   // For the other two ports. It is valid as long as this is.
   std::function<bool()> closed() const;

@@ -281,8 +281,9 @@ class ServerProcess {
     const ServerCertificates certificates{tls_, link_tls_.credentials, regions_.credentials(), config_.security.cluster_certs,
                                           config_.region.certs};
     add_server_metrics(metrics_, config_, certificates, audit_, [this] { return health_.ready(); });
-    reloads_.watch_files(certificates, *access);
+    const net::AdminAccess from_settings = *access;
     ports_.guard_admin_port(*access, record_.token_prefix());
+    reloads_.watch_files(certificates, from_settings, access_.auth ? &ports_ : nullptr);
     auto admin = start_admin_port(config_, admin_routes(*access), *access);
     if (!admin) return model::Failure(admin.error());
     admin_ = std::move(*admin);

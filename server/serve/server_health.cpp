@@ -114,6 +114,11 @@ monitoring::Problems ServerHealth::problems() const {
     problems.push_back(make_problem(ProblemKind::kWeakProtections, key, key + kKeyIsInside));
     problems.back().advice = *steps_to_move_key_ + ".";
   }
+  if (parts_.tests.may_lack_policies()) {
+    problems.push_back(make_problem(ProblemKind::kWeakProtections, "--init of " + subject,
+                                    subject + " has not applied --init, so its tables may lack the resource policies in it"));
+    problems.back().advice = "Correct what the warning that begins with `init:` in the node's log names, and restart the node.";
+  }
   parts_.reloads.add_problems(subject, problems);
   add_unopened_secrets(parts_.guard, subject, problems);
   return problems;

@@ -20,7 +20,7 @@ net::AdminReply key_task_failure(std::string_view message) {
 
 }  // namespace
 
-void ServerReloads::watch_files(const ServerCertificates& certificates, const net::AdminAccess& access) {
+void ServerReloads::watch_files(const ServerCertificates& certificates, const net::AdminAccess& access, PortGuard* generated) {
   certificates_ = certificates;
   std::vector<Reloader::Source> sources;
   const auto add_certificate = [&](const char* setting, const std::shared_ptr<net::TlsCredentials>& credentials) {
@@ -35,6 +35,13 @@ void ServerReloads::watch_files(const ServerCertificates& certificates, const ne
   };
   add_token("admin-token-file", access.token, access.metrics_token);
   add_token("metrics-token-file", access.metrics_token, access.token);
+  if (generated != nullptr) {
+    const auto restore = [generated](bool, const std::stop_token&) {
+      generated->restore_token_files();  // it reports its own failure
+      return Reloader::Outcome();
+    };
+    sources.push_back({"auth", restore});
+  }
   files_.start(std::move(sources));
 }
 

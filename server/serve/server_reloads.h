@@ -8,6 +8,7 @@
 #include "monitoring/problems.h"
 #include "net/admin/admin_server.h"
 #include "server/serve/master_key_keeper.h"
+#include "server/serve/port_guard.h"
 #include "server/serve/reloader.h"
 #include "server/serve/server_certificates.h"
 
@@ -15,7 +16,8 @@ namespace stator::server {
 
 class ServerReloads {
  public:
-  void watch_files(const ServerCertificates& certificates, const net::AdminAccess& access);
+  // `access` has only the tokens that settings name. `generated` looks after the files of the others; it may be null.
+  void watch_files(const ServerCertificates& certificates, const net::AdminAccess& access, PortGuard* generated);
   // Does nothing if the node has no master key.
   void watch_master_keys(MasterKeyKeeper::Parts parts);
   // Call it before the node stops.

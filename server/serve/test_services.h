@@ -47,6 +47,8 @@ class TestServices {
   // Blocks until loading has ended. False if it has failed, or if SIGINT or SIGTERM is pending.
   bool wait_until_loaded();
   bool loaded() const { return loaded_; }
+  // Whether the files of --init could not be read, on a server that would enforce the resource policies in them.
+  bool may_lack_policies() const { return enforces_policies_ && !plan_error_.empty(); }
   // Why loading failed; empty if it has not. A node of a cluster, which does not wait, sends itself SIGTERM then.
   std::string failure() const;
   void stop();

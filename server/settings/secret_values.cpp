@@ -25,23 +25,40 @@ std::string_view missing_part_of(std::string_view path) {
   return {};
 }
 
-// As in tls/server-key.pem, run/secrets/admin-token or STATOR_MASTER_KEY.
-bool has_form_of_name(std::string_view name) {
-  const auto is_allowed = [](char c) {
-    return model::to_lower(c) != model::to_upper(c) || model::is_digit(c) || std::string_view("._-/").contains(c);
-  };
-  if (!std::ranges::all_of(name, is_allowed)) return false;
-  const size_t dot = name.rfind('.');
-  const bool has_extension = dot != std::string_view::npos && name.size() - dot <= kExtensionBytesMax;
-  const bool is_variable = name.contains('_') && name == model::upper_case(name);
-  const auto is_short = [](std::string_view part) { return part.size() < kSecretBytesMin; };
-  return has_extension || is_variable ||
-         (name == model::lower_case(name) && std::ranges::all_of(model::split(name, '/'), is_short));
+bool has_only(std::string_view text, std::string_view punctuation) {
+  return std::ranges::all_of(
+      text, [&](char c) { return model::to_lower(c) != model::to_upper(c) || model::is_digit(c) || punctuation.contains(c); });
 }
 
-// Empty if the value names no file. The name of a variable is treated like that of a file.
+// As in /etc/stator/production-certs or db-1.example.com:8200, but not a passphrase, a UUID or a generated key.
+bool is_path_or_address(std::string_view value) {
+  constexpr std::string_view kSeparators = "/.:,-_";
+  constexpr size_t kLastGroupOfUuid = 12;
+  if (!has_only(value, kSeparators) || value != model::lower_case(value)) return false;
+  if (value.find_first_of("/.") == std::string_view::npos) return false;
+  while (!value.empty()) {
+    const std::string_view word = value.substr(0, value.find_first_of(kSeparators));
+    const bool is_hex = word.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+    if (word.size() >= (is_hex ? kLastGroupOfUuid : kSecretBytesMin)) return false;
+    value.remove_prefix(std::min(word.size() + 1, value.size()));
+  }
+  return true;
+}
+
+bool has_extension(std::string_view name) {
+  const size_t dot = name.rfind('.');
+  return has_only(name, "._-/") && dot != std::string_view::npos && name.size() - dot <= kExtensionBytesMax;
+}
+
+bool names_variable(std::string_view value) {
+  if (!value.starts_with("env:")) return false;
+  const std::string_view name = value.substr(value.find(':') + 1);
+  return has_only(name, "_") && name.contains('_') && name == model::upper_case(name);
+}
+
+// Empty if the value names no file. An unusual name of a variable is treated like that of a file.
 std::string_view file_named_by(SettingPath kind, std::string_view value) {
-  if (kind == SettingPath::kNoPath || value.starts_with("command:")) return {};
+  if (kind == SettingPath::kNoPath || value.starts_with("command:") || names_variable(value)) return {};
   for (const std::string_view prefix : {"file://", "file:", "env:"}) {
     if (value.starts_with(prefix)) return value.substr(prefix.size());
   }
@@ -60,6 +77,7 @@ bool has_url_credentials(std::string_view value) {
 }
 
 std::string without_value(std::string_view message, std::string_view value) {
+  if (is_path_or_address(value)) return std::string(message);
   const std::string lower_value = model::lower_case(value);  // some settings quote their value in lower case
   std::string out;
   while (message.size() >= kSecretBytesMin) {
@@ -74,7 +92,9 @@ std::string without_value(std::string_view message, std::string_view value) {
 
 std::string without_missing_name(std::string_view message, std::string_view path) {
   const std::string_view missing = missing_part_of(path);
-  return has_form_of_name(missing) ? std::string(message) : without_value(message, missing);
+  // The folders that exist count only as evidence that this is a path.
+  const bool is_name = has_extension(missing) || is_path_or_address((missing == path ? "" : "/") + std::string(missing));
+  return is_name ? std::string(message) : without_value(message, missing);
 }
 
 std::string without_missing_names(std::string_view message, const SettingValues& settings) {

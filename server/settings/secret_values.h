@@ -12,7 +12,7 @@ namespace stator::server {
 // Whether `value` is a URL with a user or a password.
 bool has_url_credentials(std::string_view value);
 
-// Redacts the parts of `value` that `message` repeats.
+// Redacts the parts of `value` that `message` repeats, unless it has the usual form of a path or an address.
 std::string without_value(std::string_view message, std::string_view value);
 
 // Redacts the part of `path` that does not exist, unless that has the usual form of a file's name.

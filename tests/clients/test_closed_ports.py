@@ -8,6 +8,7 @@ import re
 import shutil
 import stat
 import subprocess
+import tarfile
 import tempfile
 import threading
 
@@ -192,6 +193,9 @@ def test_a_single_process(own_server, tmp_path, stranger, in_memory):
     assert [status_of(server.admin_port, path, metrics) for path in ("/metrics", "/cluster")] == [200, 401]
 
     headers = server.admin_headers()
+    server.token_file.unlink()
+    wait_until(server.token_file.exists, "the server restores the file")
+    assert server.admin_headers() == headers
     assert server.stop() == 0
     assert server.token_file.exists() != in_memory
     server.start()
@@ -255,54 +259,63 @@ def test_regions_without_certificates_accept_only_their_own_account(request, pub
         wait_until(lambda: "only from its own account" in json.dumps(east.pairs()[WEST]), "the other account is refused")
 
 
-def check_upgrade(cluster, upgrade, stranger):
-    client = new_client(cluster, "operator")
-    table = tables.create(client)
+def open_admin_ports(cluster):
+    return [number for number in cluster.numbers if status_of(cluster.node(number)["admin_port"], "/metrics") == 200]
 
-    def open_admin_ports():
-        return [number for number in cluster.numbers if status_of(cluster.node(number)["admin_port"], "/metrics") == 200]
 
-    upgrade()
+def finalize(cluster, stranger):
     assert "finalize-version" in cluster.run("close-ports", code=1).stderr
     wait_until(lambda: "writes format 14" in stranger("cluster", "finalize-version", *peers(cluster)).stdout, "all are registered")
-    cluster.add()
-    wait_until(lambda: open_admin_ports() == [1, 2, 3, 4], "the new node follows the others")
-    cluster.rolling_restart()
-    assert open_admin_ports() == [1, 2, 3, 4]
-    assert "stator cluster close-ports" in cluster.run("status", "--check", code=1).stdout
 
-    cluster.run("close-ports")
-    wait_until(lambda: not open_admin_ports() and len(tokens_of(cluster, "admin.token")) == 1, "all nodes have closed their ports")
+
+def check_that_ports_close(cluster, stranger):
+    wait_until(lambda: not open_admin_ports(cluster) and len(tokens_of(cluster, "admin.token")) == 1, "all ports are closed")
     assert all(stranger("cluster", "pause-moves", *peers(cluster, number)).returncode == 1 for number in cluster.numbers)
-    client.put_item(TableName=table, Item={"pk": {"S": "closed"}})
+    client = new_client(cluster, "after")
+    client.put_item(TableName=tables.create(client), Item={"pk": {"S": "closed"}})
     cluster.wait_until_whole()
     cluster.run("close-ports")
 
 
-def test_an_upgraded_cluster_closes_its_ports_only_on_request(own_cluster, stranger):
-    cluster = own_cluster(args=AUTH, env=OLD_FORMAT)
+def check_that_a_server_closes_on_request(server):
+    assert b"close-ports" in raw_http.request(server.admin_port, "GET", "/problems", None, {}).body
+    assert run("cluster", "close-ports", "--data-dir", server.data_dir).returncode == 0
+    wait_until(lambda: status_of(server.admin_port, "/metrics") == 401, "the admin port is closed")
 
-    def upgrade():
-        cluster.env = {**os.environ, "STATOR_TEST_FORMAT_MAX": "14"}
-        cluster.rolling_restart()
 
-    check_upgrade(cluster, upgrade, stranger)
+def test_auth_that_is_turned_on_during_an_upgrade_closes_the_ports_at_its_end(own_cluster, stranger):
+    cluster = own_cluster(env=OLD_FORMAT)
+    cluster.env = {**os.environ, "STATOR_TEST_FORMAT_MAX": "14"}
+    cluster.start(*AUTH)
+    restarted = cluster.run("rolling-restart")
+    assert "strangers can still use" in restarted.stdout + restarted.stderr
+    finalize(cluster, stranger)
+    check_that_ports_close(cluster, stranger)
+
+
+def test_a_folder_of_an_earlier_release_closes_its_ports_on_request(own_server, tmp_path):
+    with tarfile.open(ROOT / "tests/data/releases/a5064b2/features.tar.xz") as archive:
+        archive.extractall(tmp_path)
+    check_that_a_server_closes_on_request(own_server(data_dir=tmp_path / "features", args=AUTH, watched=False))
 
 
 @pytest.mark.timeout(2 * 3600)  # The first run builds the previous release.
 def test_an_upgrade_from_the_previous_release(own_cluster, own_server, tmp_path, stranger):
     cluster = own_cluster(args=AUTH, binary=previous_release())
-
-    def upgrade():
-        for cluster.binary in (str(BINARY), str(previous_release()), str(BINARY)):
-            cluster.rolling_restart()
-
-    check_upgrade(cluster, upgrade, stranger)
+    new_client(cluster, "operator")
+    for cluster.binary in (str(BINARY), str(previous_release()), str(BINARY)):
+        cluster.rolling_restart()
+    finalize(cluster, stranger)
+    cluster.add()
+    wait_until(lambda: open_admin_ports(cluster) == [1, 2, 3, 4], "the new node follows the others")
+    cluster.rolling_restart()
+    assert open_admin_ports(cluster) == [1, 2, 3, 4]
+    assert "stator cluster close-ports" in cluster.run("status", "--check", code=1).stdout
+    cluster.run("close-ports")
+    check_that_ports_close(cluster, stranger)
 
     server = own_server(data_dir=tmp_path / "single", args=AUTH, binary=previous_release(), watched=False)
     server.stop()
     server.binary = str(BINARY)
     server.start()
-    assert b"close-ports" in raw_http.request(server.admin_port, "GET", "/problems", None, {}).body
-    assert run("cluster", "close-ports", "--data-dir", server.data_dir).returncode == 0
-    wait_until(lambda: status_of(server.admin_port, "/metrics") == 401, "the admin port is closed")
+    check_that_a_server_closes_on_request(server)

@@ -114,8 +114,9 @@ def test_any_other_request_needs_all_streams(access, policy):
     def check(operation, body, prefix="DynamoDB_20120810"):
         assert is_refused_for_a_stream(access.call(key, f"{prefix}.{operation}", body)), operation
 
-    check("CreateTable", named | SCHEMA | STREAM)
-    check("CreateTable", named | SCHEMA | {"OnDemandThroughput": {"MaxWriteRequestUnits": 1}})
+    for unusual in (STREAM, {"OnDemandThroughput": {"MaxWriteRequestUnits": 1}}):
+        refused = access.call(key, "DynamoDB_20120810.CreateTable", named | SCHEMA | unusual).body
+        assert b"not authorized to perform: dynamodb:GetRecords" in refused
     source = {"S3BucketSource": {"S3Bucket": "files"}, "InputFormat": "DYNAMODB_JSON"}
     check("ImportTable", source | {"TableCreationParameters": named | SCHEMA})
     check("RestoreTableToPointInTime", {"SourceTableName": "Music", "TargetTableName": GROUPS, "UseLatestRestorableTime": True})

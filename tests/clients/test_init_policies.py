@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from harness import decoys, tables
+from harness import decoys, raw_http, tables
 from harness.access import Access, allow, deny, table_arn
 from harness.dev_routes import post
 from harness.init_project import ID_KEYS, Project
@@ -83,6 +83,15 @@ def test_only_a_server_without_auth_leaves_a_policy_out(stator, own_server, proj
     server = own_server()
     assert "a resource policy is left out" in stator("init", "shop", "--endpoint-url", server.endpoint).stderr
     assert server.client().list_tables()["TableNames"] == ["Orders"]
+
+
+def test_a_server_with_tables_reports_a_policy_that_it_cannot_apply(own_server, project, tmp_path):
+    init = ["--init", project.write(template(policy("Scan", ROLE))).folder]
+    server = own_server(data_dir=tmp_path / "data", args=init)
+    server.stop()
+    server.args = [*init, "--auth", "on"]
+    server.start()
+    assert b"has not applied --init" in raw_http.request(server.admin_port, "GET", "/problems", None, server.admin_headers()).body
 
 
 def test_a_reset_brings_the_policies_back(own_server, project):

@@ -122,6 +122,27 @@ def test_a_local_cluster_is_encrypted_once_its_key_has_moved(own_cluster, tmp_pa
     assert key_problems(cluster.node(1)["admin_port"]) == []
 
 
+@pytest.mark.parametrize("protection", [ON, ["--auth", "on"]])
+def test_the_launcher_does_not_replace_a_key_that_has_moved(own_cluster, tmp_path, protection):
+    key = shutil.copy(KEY_FILE, tmp_path / "key")
+    cluster = own_cluster(args=[*protection, "--master-key", f"file:{key}"])
+    cluster.stop()
+    state = cluster.state()
+    del state["settings"]["master-key"]  # as if the key had been in the nodes' folders
+    (cluster.data_dir / "cluster.json").write_text(json.dumps(state))
+    assert "say where it is" in cluster.run("start", code=1).stderr
+    assert list(cluster.data_dir.rglob("master.key")) == []
+    cluster.start("--master-key", f"file:{key}")
+
+
+def test_a_key_that_a_command_reads_from_the_folder_is_moved_and_not_deleted(own_server, tmp_path):
+    data = tmp_path / "data"
+    own_server(data_dir=data).stop()
+    key = (data / "master.key").read_text()
+    follow(refusal(data, *ON, "--master-key", f"command:cat {data}/master.key"), tmp_path / "key")
+    assert (tmp_path / "key").read_text() == key
+
+
 def test_a_single_process_does_not_grow_into_an_encrypted_cluster_with_its_key(own_server, own_cluster):
     cluster = own_cluster(start=False)
     own_server(data_dir=cluster.data_dir).stop()

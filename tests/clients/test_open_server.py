@@ -21,7 +21,7 @@ def private_network():
 
 
 def problems_of(server):
-    return json.loads(raw_http.request(server.admin_port, "GET", "/problems", None, {}).body)["problems"]
+    return json.loads(raw_http.request(server.admin_port, "GET", "/problems", None, server.admin_headers()).body)["problems"]
 
 
 @pytest.mark.parametrize("flags", ["--host 0.0.0.0", "--node-id 1 --cluster-addr 192.0.2.1:8200"])

@@ -110,7 +110,7 @@ def test_a_secret_elsewhere_on_the_command_line_is_not_repeated(words):
     assert "[redacted]" in error and "planted" not in error
 
 
-@pytest.mark.parametrize("name", ["token", "secrets/of/stator/admin-token", "the-admin-token-of-stator.txt"])
+@pytest.mark.parametrize("name", ["token", "secrets/of/stator/admin-token", "the-admin-token-of-stator.txt", "my-production-token"])
 def test_the_name_of_a_missing_file_is_kept(tmp_path, name):
     with (
         pytest.raises(ServerDied, match=f"{tmp_path}/{name}"),

@@ -148,6 +148,9 @@ def test_triggers_of_init_go_on_unless_a_stranger_gets_their_failures(own_server
     stator("trigger", "update", "Mailer-Orders", "--on-failure", stranger.url, **site.variables)
     site.restart(*init, *AUTH_ON)
     assert "is paused" in stator("trigger", "status", **site.variables).stdout
+    applied = stator("init", init[1], "--init-function", f"Mailer={webhook().url}", **site.variables)
+    assert "stator trigger adopt Mailer-Orders" in applied.stderr
+    assert "is paused" in stator("trigger", "status", **site.variables).stdout
 
 
 def test_an_earlier_destination_pauses_until_it_is_enabled_again(own_server, webhook, tmp_path):

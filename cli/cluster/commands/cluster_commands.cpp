@@ -59,7 +59,7 @@ LinkSecrets link_secrets_of(const ClusterCommand& command) {
 
 int close_ports(const ClusterCommand& command) {
   constexpr std::chrono::seconds kTimeout{15};  // longer than the request's own deadline
-  const auto admin = find_admin_ports(command.admin);
+  const auto admin = find_admin_ports(command.admin, DefaultPort::kRefuse);
   if (!admin) return fail(admin.error());
   const auto runs = [](const AdminPort& port) { return !port.node || process_state(port.node->process) == ProcessState::kUp; };
   const auto port = std::ranges::find_if(admin->ports, runs);

@@ -297,10 +297,20 @@ static void approve_if_waiting(const ClusterFolder& folder, const ClusterState& 
 }
 
 // A node serves while it is being rebuilt, but the cluster cannot spare another one yet.
-static std::string rebuild_remark(const ClusterNode& node) {
-  const monitoring::Problems problems = problems_reported_by(node);
+static std::string rebuild_remark(const ClusterNode& node, const monitoring::Problems& problems) {
   if (!has_problem(problems, monitoring::ProblemKind::kRebuilding, monitoring::node_subject(node.id))) return {};
   return " for clients, but still rebuilding: stop no other node until `stator cluster status` says ok";
+}
+
+// Whoever has just turned auth on takes the cluster for protected, so its open ports are named at once.
+static void announce_ready(const ClusterState& state, const ClusterNode& node) {
+  const monitoring::Problems problems = problems_reported_by(node);
+  say("node " + std::to_string(node.id) + " is ready" + rebuild_remark(node, problems));
+  if (!has_auth(state.settings)) return;
+  for (const monitoring::Problem& problem : problems) {
+    if (problem.is(monitoring::ProblemKind::kWeakProtections) && problem.subject == monitoring::node_subject(node.id))
+      say("warning: " + problem.text + ". " + problem.advice);
+  }
 }
 
 Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, const ClusterState& state,
@@ -335,7 +345,7 @@ Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, con
             ") ended: " + how_it_ended(node.process).value_or("exit status unknown") + "; its last lines:\n" + excerpt);
       } else if (is_ready(node)) {
         result.ready.insert(node.id);
-        say("node " + std::to_string(node.id) + " is ready" + rebuild_remark(node));
+        announce_ready(state, node);
       } else if (approves) {
         approve_if_waiting(folder, state, node);
       }

@@ -148,6 +148,15 @@ std::string current_master_key_id(const ClusterFolder& folder, const ClusterStat
   return keys ? keys->id() : std::string();
 }
 
+bool holds_master_key_file(const ClusterFolder& folder, const ClusterState& state) {
+  const auto has_key = [](const std::filesystem::path& path) {
+    std::error_code ignored;
+    return std::filesystem::exists(path / kMasterKeyFile, ignored);
+  };
+  return has_key(folder.path()) ||
+         std::ranges::any_of(state.nodes, [&](const ClusterNode& node) { return has_key(folder.node_path(node.id)); });
+}
+
 // Credentials are secrets, so nodes get them from the environment or the profile of whoever starts them.
 void warn_of_missing_credentials(const ClusterState& state) {
   const std::string store = state.setting("s3-endpoint");
@@ -251,6 +260,7 @@ model::Result<void, std::string> check_key_for_new_encryption(const ClusterFolde
 model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, ClusterState& state,
                                                   const ClusterCommand& command) {
   const bool had_key_source = state.settings.contains("master-key");
+  const bool had_auth = has_auth(state.settings) && !state.auth_assumed && folder.holds_node_data();
   const std::string key_id = current_master_key_id(folder, state);
   if (command.inherited_security) state.settings.insert(command.inherited_security->begin(), command.inherited_security->end());
   const bool keeps_defaults = command.inherited_security || (folder.holds_a_cluster() && state.settings_known);
@@ -267,7 +277,16 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
   // The launcher makes a key for every cluster; most never use it.
   const bool key_in_use =
       had_key_source || model::lower_case(state.setting("auth")) == "on" || std::ranges::any_of(state.nodes, is_encrypted);
-  state.master_key_id = key_in_use && std::ranges::count(command.reset, "master-key") == 0 ? key_id : std::string();
+  const bool gives_up_key = std::ranges::count(command.reset, "master-key") != 0;
+  state.master_key_id = key_in_use && !gives_up_key ? key_id : std::string();
+  // The launcher would make a new key, which opens nothing, and which the operator might move over the real one.
+  const bool needs_old_key =
+      std::ranges::any_of(state.nodes, is_encrypted) || (had_auth && has_auth(state.settings) && !gives_up_key);
+  if (needs_old_key && !state.settings.contains("master-key") && !holds_master_key_file(folder, state)) {
+    return model::Failure(
+        "the master key of this cluster is not in its nodes' folders: say where it is with `stator cluster start --master-key "
+        "file:PATH`, or put master.key back; no node was started or stopped");
+  }
   const auto checked = check_secrets(state, environment_variable);
   if (!checked) return model::Failure(checked.error() + "; no node was started or stopped");
   state.master_key_id = *checked;

@@ -127,7 +127,8 @@ TEST(ClusterPrometheus, TheFileOfTheRepositoryIsOneOfThese) {
 TEST(NodeArguments, ANodeKnowsItselfAndTheOthers) {
   EXPECT_THAT(node_arguments(example(), example().nodes[1], "/d/node-2"),
               ElementsAreArray({"serve", "--port", "9000", "--admin-port", "9100",
-                                "--data-dir", "/d/node-2", "--archive", "/d/archive", "--node-id", "2",
+                                "--data-dir", "/d/node-2", "--archive", "/d/archive",
+                                "--metrics-token-file", "/d/metrics.token", "--node-id", "2",
                                 "--cluster-addr", "127.0.0.1:9200", "--join",
                                 "127.0.0.1:8200,127.0.0.1:10200", "--zone", "b"}));
 }
