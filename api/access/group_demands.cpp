@@ -65,7 +65,8 @@ Demands group_demands(const api::TableView& tables, const Demand& demand, const 
 }
 
 bool lists_groups(const api::Request& request) {
-  if (request.operation->kind() != api::OperationKind::kPage || request.table_name != api::kGroupsTable) return false;
+  if (request.table_name != api::kGroupsTable) return false;
+  if (request.operation == nullptr || request.operation->kind() != api::OperationKind::kPage) return false;  // null: a live tail
   const auto& page = static_cast<const api::PageRequest&>(request);
   return page.condition_on_keys() == nullptr && !page.index_name && !page.projection && !page.count_only;
 }
