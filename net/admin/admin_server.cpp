@@ -156,7 +156,9 @@ void AdminServer::handle(Exchange exchange) {
     return exchange.respond(audited(request, admin_text(403, "web pages may not call the admin port\n")));
   if (token_ && method == Method::kGet && path == kTokenProofPath) {
     HttpResponse proof = prove_token(*token_, request.target());
-    return exchange.respond(proof.status == 200 ? std::move(proof) : audited(request, std::move(proof)));
+    // While the ports are open, each node has a generated token of its own, and commands try them on the other nodes.
+    const bool is_refusal = proof.status != 200 && (!demands_token_ || demands_token_());
+    return exchange.respond(is_refusal ? audited(request, std::move(proof)) : std::move(proof));
   }
   if (route == routes_.end()) return exchange.respond(no_route(request, path));
   if (auto refused = check_caller(request, route->caller)) return exchange.respond(audited(request, std::move(*refused)));

@@ -35,7 +35,9 @@ bool is_path_or_address(std::string_view value) {
   constexpr std::string_view kSeparators = "/.:,-_";
   constexpr size_t kLastGroupOfUuid = 12;
   if (!has_only(value, kSeparators) || value != model::lower_case(value)) return false;
-  if (value.find_first_of("/.") == std::string_view::npos) return false;
+  const size_t before_port = value.find_last_not_of("0123456789");
+  const bool has_port = before_port != std::string_view::npos && value[before_port] == ':';
+  if (!value.contains('/') && !has_port) return false;
   while (!value.empty()) {
     const std::string_view word = value.substr(0, value.find_first_of(kSeparators));
     const bool is_hex = word.find_first_not_of("0123456789abcdef") == std::string_view::npos;
@@ -47,7 +49,8 @@ bool is_path_or_address(std::string_view value) {
 
 bool has_extension(std::string_view name) {
   const size_t dot = name.rfind('.');
-  return has_only(name, "._-/") && dot != std::string_view::npos && name.size() - dot <= kExtensionBytesMax;
+  if (dot == std::string_view::npos || dot + 1 == name.size() || model::is_digit(name[dot + 1])) return false;
+  return has_only(name, "._-/") && name.size() - dot <= kExtensionBytesMax;
 }
 
 bool names_variable(std::string_view value) {

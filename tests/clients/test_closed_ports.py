@@ -289,6 +289,8 @@ def test_auth_that_is_turned_on_during_an_upgrade_closes_the_ports_at_its_end(ow
     cluster.start(*AUTH)
     restarted = cluster.run("rolling-restart")
     assert "strangers can still use" in restarted.stdout + restarted.stderr
+    cluster.run("status")
+    assert not any("WrongToken" in cluster.log_path(number).read_text() for number in cluster.numbers)
     finalize(cluster, stranger)
     check_that_ports_close(cluster, stranger)
 

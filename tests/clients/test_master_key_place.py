@@ -135,6 +135,28 @@ def test_the_launcher_does_not_replace_a_key_that_has_moved(own_cluster, tmp_pat
     cluster.start("--master-key", f"file:{key}")
 
 
+def test_a_key_that_has_moved_is_needed_for_a_new_protection_unless_it_is_given_up(own_cluster):
+    cluster = own_cluster()
+    cluster.stop()
+    for key in cluster.data_dir.rglob("master.key"):
+        key.unlink()
+    for protection in (ON, ["--auth", "on"]):
+        assert "--reset master-key" in cluster.run("start", *protection, code=1).stderr
+    assert list(cluster.data_dir.rglob("master.key")) == []
+    cluster.start("--auth", "on", "--reset", "master-key")
+
+
+def test_a_recovery_takes_a_key_that_has_moved(own_cluster, tmp_path):
+    cluster = own_cluster(args=["--auth", "on"])
+    cluster.stop()
+    key = shutil.move(cluster.node_folder(1) / "master.key", tmp_path / "key")
+    for number in (2, 3):
+        shutil.rmtree(cluster.node_folder(number))
+    cluster.run("recover", "--yes", "--disable-keys", "none", "--master-key", f"file:{key}")
+    assert cluster.state()["settings"]["master-key"] == f"file:{key}"
+    assert list(cluster.data_dir.rglob("master.key")) == []
+
+
 def test_a_key_that_a_command_reads_from_the_folder_is_moved_and_not_deleted(own_server, tmp_path):
     data = tmp_path / "data"
     own_server(data_dir=data).stop()

@@ -104,7 +104,16 @@ def test_a_secret_in_any_setting_is_not_repeated(tmp_path, value):
     assert found == []
 
 
-@pytest.mark.parametrize("words", [["--config", SECRET], [SECRET], ["--dev", f"-----BEGIN {SECRET}"]])
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["--config", SECRET],
+        [SECRET],
+        ["--dev", f"-----BEGIN {SECRET}"],
+        ["--config", "planted.horse.battery.staple"],
+        ["--config", "plantedPassw0rd.2027"],
+    ],
+)
 def test_a_secret_elsewhere_on_the_command_line_is_not_repeated(words):
     error = commands.run("serve", *words).stdout
     assert "[redacted]" in error and "planted" not in error

@@ -260,7 +260,8 @@ model::Result<void, std::string> check_key_for_new_encryption(const ClusterFolde
 model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, ClusterState& state,
                                                   const ClusterCommand& command) {
   const bool had_key_source = state.settings.contains("master-key");
-  const bool had_auth = has_auth(state.settings) && !state.auth_assumed && folder.holds_node_data();
+  const auto is_known_to_have_auth = [&] { return has_auth(state.settings) && !state.auth_assumed; };
+  const bool had_auth = is_known_to_have_auth();
   const std::string key_id = current_master_key_id(folder, state);
   if (command.inherited_security) state.settings.insert(command.inherited_security->begin(), command.inherited_security->end());
   const bool keeps_defaults = command.inherited_security || (folder.holds_a_cluster() && state.settings_known);
@@ -279,13 +280,21 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
       had_key_source || model::lower_case(state.setting("auth")) == "on" || std::ranges::any_of(state.nodes, is_encrypted);
   const bool gives_up_key = std::ranges::count(command.reset, "master-key") != 0;
   state.master_key_id = key_in_use && !gives_up_key ? key_id : std::string();
-  // The launcher would make a new key, which opens nothing, and which the operator might move over the real one.
-  const bool needs_old_key =
-      std::ranges::any_of(state.nodes, is_encrypted) || (had_auth && has_auth(state.settings) && !gives_up_key);
-  if (needs_old_key && !state.settings.contains("master-key") && !holds_master_key_file(folder, state)) {
-    return model::Failure(
-        "the master key of this cluster is not in its nodes' folders: say where it is with `stator cluster start --master-key "
-        "file:PATH`, or put master.key back; no node was started or stopped");
+  if (!state.settings.contains("master-key") && folder.holds_node_data() && !holds_master_key_file(folder, state)) {
+    // The launcher would make a new key, which opens nothing, and which the operator might move over the real one. Only a cluster
+    // without any protection gets one unasked, because early builds made no key.
+    const bool is_protected = had_auth || is_known_to_have_auth() || model::lower_case(state.setting("encrypt-data")) == "on";
+    const bool needs_key = std::ranges::any_of(state.nodes, is_encrypted);
+    if (!command.master_key.empty()) {
+      state.settings["master-key"] = with_absolute_path("master-key", command.master_key, std::filesystem::current_path());
+      changes->push_back(describe_changes({}, {{"master-key", state.setting("master-key")}}).front());
+    } else if (needs_key || (is_protected && !gives_up_key)) {
+      return model::Failure(
+          std::string("the master key of this cluster is not in its nodes' folders: say where it is with --master-key file:PATH, "
+                      "or put master.key back") +
+          (needs_key ? "" : ". If there is none, add `--reset master-key`, and create new access keys") +
+          "; no node was started or stopped");
+    }
   }
   const auto checked = check_secrets(state, environment_variable);
   if (!checked) return model::Failure(checked.error() + "; no node was started or stopped");
