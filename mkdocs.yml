@@ -64,6 +64,7 @@ nav:
       - Importing files: develop/import.md
       - Bulk put: develop/bulk_put.md
       - PartiQL: develop/partiql.md
+      - Changing and repairing data: develop/repair.md
       - Streams: develop/streams.md
       - Transactions: develop/transactions.md
       - Vector search: develop/vectors.md
