@@ -26,7 +26,8 @@ prometheus::ClientMetric series(const std::string& table, double value) {
 
 }  // namespace
 
-void TableCapacity::add(std::string_view table, double read_units, double write_units) {
+void TableCapacity::add(std::string_view table, double read_units, double write_units, uint64_t read_items,
+                        uint64_t returned_items) {
   STATOR_ASSERT(read_units >= 0 && write_units >= 0, "capacity is never given back");
   const std::lock_guard lock(mutex_);
   auto at = tables_.find(table);
@@ -38,13 +39,11 @@ void TableCapacity::add(std::string_view table, double read_units, double write_
     }
   }
   if (at != tables_.end()) at->second.recent += read_units + write_units;
-  if (at == tables_.end() || !at->second.named) {
-    other_.read += read_units;
-    other_.write += write_units;
-    return;
-  }
-  at->second.units.read += read_units;
-  at->second.units.write += write_units;
+  Units& sum = at != tables_.end() && at->second.named ? at->second.units : other_;
+  sum.read += read_units;
+  sum.write += write_units;
+  sum.read_items += read_items;
+  sum.returned_items += returned_items;
 }
 
 void TableCapacity::hand_out_series() const {
@@ -66,6 +65,8 @@ void TableCapacity::hand_out_series() const {
       // Nobody has seen these yet.
       other_.read += usage.units.read - usage.shown.read;
       other_.write += usage.units.write - usage.shown.write;
+      other_.read_items += usage.units.read_items - usage.shown.read_items;
+      other_.returned_items += usage.units.returned_items - usage.shown.returned_items;
       usage.units = usage.shown;
     }
     usage.named = named;
@@ -83,18 +84,25 @@ void TableCapacity::hand_out_series() const {
 std::vector<prometheus::MetricFamily> TableCapacity::Collect() const {
   auto reads = capacity_counters("stator_consumed_read_capacity_units_total", "Read capacity units consumed.", {"table"});
   auto writes = capacity_counters("stator_consumed_write_capacity_units_total", "Write capacity units consumed.", {"table"});
+  auto read_items = capacity_counters("stator_table_read_items_total",
+                                      "Items that Query, Scan and SELECT read from the table or its indexes.", {"table"});
+  auto returned_items = capacity_counters("stator_table_returned_items_total", "Read items that passed the filter.", {"table"});
+  const auto add_series = [&](const std::string& table, const Units& units) {
+    reads.metric.push_back(series(table, units.read));
+    writes.metric.push_back(series(table, units.write));
+    read_items.metric.push_back(series(table, static_cast<double>(units.read_items)));
+    returned_items.metric.push_back(series(table, static_cast<double>(units.returned_items)));
+  };
 
   const std::lock_guard lock(mutex_);
   hand_out_series();
   for (auto& [name, usage] : tables_) {
     if (!usage.named) continue;
     usage.shown = usage.units;
-    reads.metric.push_back(series(name, usage.units.read));
-    writes.metric.push_back(series(name, usage.units.write));
+    add_series(name, usage.units);
   }
-  reads.metric.push_back(series(kOtherTables, other_.read));
-  writes.metric.push_back(series(kOtherTables, other_.write));
-  return {std::move(reads), std::move(writes)};
+  add_series(kOtherTables, other_);
+  return {std::move(reads), std::move(writes), std::move(read_items), std::move(returned_items)};
 }
 
 }  // namespace stator::monitoring

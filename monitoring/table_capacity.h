@@ -1,5 +1,5 @@
-// TableCapacity: consumed capacity units by table, with a bounded number of label values: the busiest tables
-// have their own series, all others share the one named "other". Any thread; a call takes one lock.
+// TableCapacity: consumed capacity units and the items of pages by table, with a bounded number of label values: the busiest
+// tables have their own series, all others share the one named "other". Any thread; a call takes one lock.
 //
 // Which tables are busiest is decided at each scrape from what they used of late. Units are counted in one series, once: what a
 // table used before it lost its series stays there, as the last scrape saw it, and the series goes on from it if it comes back.
@@ -27,8 +27,8 @@ inline constexpr char kOtherTables[] = "other";
 
 class TableCapacity : public prometheus::Collectable {
  public:
-  // Requires units >= 0.
-  void add(std::string_view table, double read_units, double write_units);
+  // Requires units >= 0. The items are those of a page, before and after its filter.
+  void add(std::string_view table, double read_units, double write_units, uint64_t read_items = 0, uint64_t returned_items = 0);
   // Also ages the recent use and hands out the series anew.
   std::vector<prometheus::MetricFamily> Collect() const override;
 
@@ -36,6 +36,8 @@ class TableCapacity : public prometheus::Collectable {
   struct Units {
     double read = 0;
     double write = 0;
+    uint64_t read_items = 0;
+    uint64_t returned_items = 0;
   };
   struct Usage {
     Units units;  // counted under its own name

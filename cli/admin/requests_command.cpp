@@ -39,7 +39,7 @@ struct RequestSource {
   bool failing = false;
 };
 
-// All columns need 200 characters, so a terminal gets the last ones as lines below the row.
+// All columns need over 200 characters, so a terminal gets the last ones as lines below the row.
 bool has_narrow_request_rows() { return isatty(STDOUT_FILENO) != 0; }
 
 // X-Ray writes a trace's id as 1-XXXXXXXX-YYYY..., and OpenTelemetry as the same 32 digits in one piece. A user may have either
@@ -76,6 +76,8 @@ ListedRequest read_listed_request(const api::json::Value& record) {
   if (number("injected_us") != 0) add("Delay from `stator fault`", millis("injected_us"));
   if (has_narrow_request_rows()) {
     if (text("reason") != text("message")) add("Reason", text("reason"));
+    add("Index", text("index"));
+    if (id("read_items") != "-") add("Items", id("read_items") + " read, " + id("returned_items") + " returned");
     if (number("total_us") >= kDividedRequestMicros)
       add("Time", fmt::format("queue {}, forwarding {}, replication {}, disk {}", millis("queue_us"), millis("forwarding_us"),
                               millis("replication_us"), millis("disk_us")));
@@ -95,7 +97,8 @@ ListedRequest read_listed_request(const api::json::Value& record) {
   return {number("time_ms"),
           {policy::iso_time(static_cast<int64_t>(number("time_ms") / 1000)), std::to_string(number("node")), text("operation"),
            text("table"), error, millis("total_us"), millis("queue_us"), millis("forwarding_us"), millis("replication_us"),
-           millis("disk_us"), text("user"), text("id"), text("client"), id("partition"), id("served_by"), text("reason")},
+           millis("disk_us"), text("user"), text("id"), text("client"), id("partition"), id("served_by"), text("index"),
+           id("read_items"), id("returned_items"), text("reason")},
           simdjson::minify(record),
           std::move(details),
           std::move(ids)};
@@ -170,9 +173,9 @@ class RequestTable {
   }
 
  private:
-  std::vector<std::string> headings_{"TIME",   "NODE",       "OPERATION",   "TABLE", "ERROR", "TOTAL",
-                                     "QUEUE",  "FORWARDING", "REPLICATION", "DISK",  "USER",  "REQUEST ID",
-                                     "CLIENT", "PARTITION",  "SERVED BY",   "REASON"};
+  std::vector<std::string> headings_{"TIME",       "NODE",        "OPERATION", "TABLE",    "ERROR",      "TOTAL",  "QUEUE",
+                                     "FORWARDING", "REPLICATION", "DISK",      "USER",     "REQUEST ID", "CLIENT", "PARTITION",
+                                     "SERVED BY",  "INDEX",       "READ",      "RETURNED", "REASON"};
 };
 
 int print_requests_once(const std::vector<ListedRequest>& requests, const RequestsCommand& command) {

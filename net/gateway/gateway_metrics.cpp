@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "api/operations/items/search_vectors.h"
+#include "api/partiql/request.h"
 #include "api/throttling.h"
 #include "model/assert.h"
 #include "monitoring/request_exception.h"
@@ -64,6 +66,19 @@ RequestDetails details_of_call(const AccessGuard* guard, std::string_view body, 
   if (outcome.request == nullptr) return {};
   const bool is_denial = outcome.error == api::error_shape(api::ErrorCode::kAccessDenied).name;
   return read_request_details(body, is_denial ? outcome.message : "", DetailScope::kWithoutData);
+}
+
+std::string index_of_request(const api::Request* request) {
+  if (const auto* page = dynamic_cast<const api::PageRequest*>(request)) return page->index_name.value_or("");
+  const auto* statement = dynamic_cast<const partiql::StatementRequest*>(request);
+  return statement == nullptr ? "" : statement->statement.index.value_or("");
+}
+
+// A search of vectors does not count what it reads.
+std::optional<PageCounts> page_counts_of(const CallOutcome& outcome) {
+  const auto* page = std::get_if<api::PageAnswer>(outcome.answer);
+  if (page == nullptr || outcome.request->operation == &api::kSearchVectors) return std::nullopt;
+  return PageCounts{page->scanned_count, page->count};
 }
 
 // The messages of other errors may quote the request, which those of server errors never do.
@@ -140,7 +155,7 @@ void GatewayMetrics::record(Exchange& exchange, const CallOutcome& outcome, std:
       {std::string(id), outcome.operation, std::move(tables), exchange.user(), status, outcome.error, outcome.failed, total,
        trace.times(outcome.end), trace.injected_micros(), std::move(details), header(kSourceHeader), trace.place(),
        reason_of_status(status, outcome.message), std::string(attempt_of(exchange.request()).invocation_id),
-       header("x-amzn-trace-id"), header("traceparent")},
+       header("x-amzn-trace-id"), header("traceparent"), index_of_request(outcome.request), page_counts_of(outcome)},
       outcome.end);
 }
 
@@ -177,7 +192,7 @@ void GatewayMetrics::count_answer(const ServedOperation& served, const api::Requ
   if (const auto* item = std::get_if<api::ItemAnswer>(&answer)) {
     capacity.add(request.table_name, item->capacity.read_units, item->capacity.write_units);
   } else if (const auto* page = std::get_if<api::PageAnswer>(&answer)) {
-    capacity.add(request.table_name, page->capacity.read_units, page->capacity.write_units);
+    capacity.add(request.table_name, page->capacity.read_units, page->capacity.write_units, page->scanned_count, page->count);
     served.metrics.returned_items_total.Increment(static_cast<double>(page->items.size() + page->search.hits.size()));
   } else if (const auto* batch = std::get_if<api::BatchAnswer>(&answer)) {
     for (size_t i = 0; i < batch->parts.size(); ++i) {

@@ -58,6 +58,9 @@ void log_request_record(const RequestRecord& record, bool slow) {
   for (const auto& [name, text] : client_ids_of_record(record)) {
     if (!text.empty()) line += fmt::format(" {}={}", name, text);
   }
+  // The index of a failed request may be any text of the client.
+  if (!record.failed && !record.index.empty()) line += " index=" + record.index;
+  if (record.items) line += fmt::format(" read_items={} returned_items={}", record.items->read, record.items->returned);
   if (!record.reason.empty()) line += " reason=\"" + record.reason + '"';
   spdlog::info("{}", line);
 }
@@ -80,7 +83,8 @@ void RequestLog::add(RequestRecord record, os::WorkClock::time_point now) {
   const auto busy = record.total - std::chrono::microseconds(record.times.micros_in(model::RequestPhase::kIdle));
   if (!wants(record.failed, busy)) return;
   const bool slow = busy >= slow_;
-  for (std::string* name : {&record.table, &record.user, &record.invocation_id, &record.amzn_trace_id, &record.traceparent})
+  for (std::string* name :
+       {&record.table, &record.index, &record.user, &record.invocation_id, &record.amzn_trace_id, &record.traceparent})
     sanitize_recorded_name(*name);
   sanitize_recorded_text(record.reason);
   tick(now);
@@ -134,6 +138,11 @@ std::string RequestLog::json(uint64_t node, uint64_t since) const {
     if (record.place) out.key("partition").integer(static_cast<int64_t>(record.place->partition));
     if (record.place && record.place->node != 0) out.key("served_by").integer(static_cast<int64_t>(record.place->node));
     for (const auto& [name, value] : client_ids_of_record(record)) out.key(name).string(value);
+    if (!record.index.empty()) out.key("index").string(record.index);
+    if (record.items) {
+      out.key("read_items").integer(static_cast<int64_t>(record.items->read));
+      out.key("returned_items").integer(static_cast<int64_t>(record.items->returned));
+    }
     out.key("reason").string(record.reason);
     write_request_details(record.details, out);
     out.end_object();

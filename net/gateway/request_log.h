@@ -17,6 +17,12 @@
 
 namespace stator::net {
 
+// The ScannedCount and the Count of a page.
+struct PageCounts {
+  uint64_t read = 0;
+  uint64_t returned = 0;
+};
+
 struct RequestRecord {
   std::string id;              // as in x-amzn-RequestId; empty if the request was refused before it was read
   std::string_view operation;  // static text
@@ -36,6 +42,8 @@ struct RequestRecord {
   std::string invocation_id = {};
   std::string amzn_trace_id = {};
   std::string traceparent = {};
+  std::string index = {};  // empty if the request names none
+  std::optional<PageCounts> items = std::nullopt;
 };
 
 class RequestLog {

@@ -136,6 +136,42 @@ def test_the_threshold_decides_what_is_slow(own_server, threshold):
         wait_until(lambda: re.search(line, server.log_path.read_text()), "the request is logged")
 
 
+def test_pages_show_their_index_and_the_items_read_and_returned(own_server):
+    server = own_server(args=["--log-requests", "all"])
+    client, table = server.client(), "orders"
+    client.create_table(
+        TableName=table,
+        BillingMode="PAY_PER_REQUEST",
+        AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("pk", "shop")],
+        KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
+        GlobalSecondaryIndexes=[
+            {"IndexName": "by-shop", "KeySchema": [{"AttributeName": "shop", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
+        ],
+    )
+    for n in range(7):
+        client.put_item(TableName=table, Item={"pk": {"S": str(n)}, "n": {"N": str(n)}} | ({"shop": {"S": SECRET}} if n < 5 else {}))
+    wait_until(lambda: client.scan(TableName=table, IndexName="by-shop")["Count"] == 5, "the index is current")
+
+    def counted():
+        return [server.metric(f'stator_table_{what}_items_total{{table="{table}"}}') for what in ("read", "returned")]
+
+    before, values = counted(), {":s": {"S": SECRET}, ":n": {"N": "2"}}
+    query = {"IndexName": "by-shop", "KeyConditionExpression": "shop = :s", "FilterExpression": "n < :n", "ExpressionAttributeValues": values}
+    cases = {
+        send(server.port, "Query", TableName=table, **query): ("by-shop", 5, 2),
+        send(server.port, "Scan", TableName=table, Select="COUNT"): (None, 7, 7),
+        send(server.port, "ExecuteStatement", Statement=f'SELECT * FROM {table}."by-shop" WHERE n = 9'): ("by-shop", 5, 0),
+        send(server.port, "Scan", TableName=table, IndexName="absent"): ("absent", None, None),
+        send(server.port, "GetItem", TableName=table, Key={"pk": {"S": "1"}}): (None, None, None),
+    }
+    records, text = listed(*admin(server)), commands.run("requests", *admin(server)).stdout
+    assert {sent: tuple(map(records[sent].get, ("index", "read_items", "returned_items"))) for sent in cases} == cases
+    assert counted() == [before[0] + 17, before[1] + 9]
+    assert re.search(r" INDEX +READ +RETURNED ", text) and re.search(r"Query .* by-shop +5 +2 ", text)
+    wait_until(lambda: " index=by-shop read_items=5 returned_items=2" in server.log_path.read_text(), "the query is logged")
+    assert SECRET not in json.dumps(records)
+
+
 QUERY = {
     "IndexName": "Absent",
     "KeyConditionExpression": "#k = :k",

@@ -11,6 +11,7 @@ const SCOPE = "Failed conditions count as errors in the charts, but are not list
  *   error: string, cause: string, status: number, total_us: number, queue_us: number, forwarding_us: number,
  *   replication_us: number, disk_us: number, injected_us?: number, message?: string,
  *   reason?: string, invocation_id?: string, amzn_trace_id?: string, traceparent?: string,
+ *   index?: string, read_items?: number, returned_items?: number,
  *   client?: string, partition?: number, served_by?: number, fields?: {name: string, text: string}[]}} RequestRecord
  */
 
@@ -43,12 +44,18 @@ const pathOf = (one) =>
     .join(" ");
 
 /** @param {RequestRecord} one */
+const readsOf = (one) =>
+  [one.index && `index ${one.index}`, one.read_items !== undefined && `${one.read_items} read, ${one.returned_items} returned`]
+    .filter(Boolean)
+    .join(": ");
+
+/** @param {RequestRecord} one */
 const cellsOf = (one) => [
   date(one.time_ms / 1000),
   nodeLink(one.node),
   [
     wrapping(`${one.operation} ${one.table}`),
-    [one.id, one.user, pathOf(one)].map((text) => text && h("code", { class: "arn" }, text)),
+    [readsOf(one), one.id, one.user, pathOf(one)].map((text) => text && h("code", { class: "arn" }, text)),
   ],
   [
     one.error ? badge(one.status >= 500 ? "bad" : "warn", one.error) : muted("none"),
@@ -66,7 +73,9 @@ export function slowRequests(signal, table, operation) {
     size: 10,
     headings: ["Time", "Node", "Request", "Error", ">Total", ">Queue", ">Forwarding", ">Replication", ">Disk"],
     text: (one) =>
-      [...idsOf(one), one.operation, one.table, one.user, one.error, one.cause, pathOf(one), ...detailsOf(one)].join(" "),
+      [idsOf(one), one.operation, one.table, readsOf(one), one.user, one.error, one.cause, pathOf(one), detailsOf(one)]
+        .flat()
+        .join(" "),
     cells: cellsOf,
     none: () => empty("No slow or failed requests"),
   });
