@@ -75,6 +75,8 @@ std::vector<DocumentEntry> index_entries(const model::DocumentId& id, const std:
   using Kind = model::DocumentKind;
   EntryList list{id};
   if (id.kind == Kind::kBackup) index_backup(document, list);
+  // The records of deleted tables stay for weeks.
+  if (id.kind == Kind::kRecovery && decode_recovery(document).value_or(RecoveryRecord{}).on()) list.add(DocumentIndex::kOpen);
   if (id.kind == Kind::kExport) index_transfer(decode_export(id.name, document), &ExportRecord::uuid, list);
   if (id.kind == Kind::kImport) index_transfer(decode_import(id.name, document), &ImportRecord::table, list);
   if (id.kind == Kind::kBulkPut) index_transfer<BulkRecord>(decode_bulk_record(id.name, document), nullptr, list);

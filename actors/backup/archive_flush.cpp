@@ -20,7 +20,8 @@ uint64_t flush_timeout_micros(const ArchiveServices& services) { return kArchive
 
 std::vector<api::RecoveryRecord> running_recoveries(const cluster::ClusterState& state) {
   std::vector<api::RecoveryRecord> running;
-  state.documents.list(model::DocumentKind::kRecovery, "", [&](const std::string&, const std::string& document) {
+  const api::DocumentKey open{model::DocumentKind::kRecovery, api::DocumentIndex::kOpen};
+  state.documents.list_indexed(open, "", [&](const std::string&, const std::string& document) {
     if (auto recovery = api::decode_recovery(document); recovery && recovery->on()) running.push_back(std::move(*recovery));
     return true;
   });

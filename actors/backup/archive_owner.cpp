@@ -361,16 +361,16 @@ ArchiveResult<void> ArchiveOwner::mark_retired(const std::string& folder) {
 }
 
 ArchiveResult<void> ArchiveOwner::forget_timeline(const std::string& uuid, const api::RecoveryRecord& recovery,
-                                                  const api::Timeline& timeline) {
+                                                  const api::Timeline& timeline, HistoryUse use) {
   const std::string folder = archive::recovery_folder(uuid, timeline.since);
   const auto allowed = may_delete();
   if (!allowed.ok()) return ArchiveFailure(allowed.error());
   if (!*allowed) {
     // The others that are over wait behind this one, so they need their marks, too.
     std::vector<api::Timeline> waiting = recovery.earlier;
-    if (!recovery.on()) waiting.push_back(recovery.current());
+    if (use == HistoryUse::kOver || timeline.since == recovery.current().since) waiting.push_back(recovery.current());
     for (const api::Timeline& one : waiting) {
-      if (!one.owned || (recovery.on() && !one.retired && one.since != timeline.since)) continue;
+      if (!one.owned || (use == HistoryUse::kKept && !one.retired && one.since != timeline.since)) continue;
       if (auto marked = mark_retired(archive::recovery_folder(uuid, one.since)); !marked.ok()) return marked;
     }
     return {};

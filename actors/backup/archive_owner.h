@@ -25,6 +25,9 @@ namespace stator::actors {
 uint64_t random_claim_token();
 inline constexpr uint64_t kUnreadableToken = 1;
 
+// A table's history is kept for its period while recovery is on, and after the table's deletion while its last backup exists.
+enum class HistoryUse : uint8_t { kKept, kOver };
+
 class ArchiveOwner {
  public:
   explicit ArchiveOwner(ArchiveClient& client);
@@ -50,8 +53,8 @@ class ArchiveOwner {
   // Both delete the files if they are this owner's, and then tell group 0. They delete nothing unless may_delete().
   // Writes of a backup that was cancelled may still arrive. So with `emptied`, group 0 is told only once that is confirmed.
   ArchiveResult<void> forget_backup(const api::BackupRecord& backup, RepeatedFinding* emptied);
-  ArchiveResult<void> forget_timeline(const std::string& uuid, const api::RecoveryRecord& recovery,
-                                      const api::Timeline& timeline);
+  ArchiveResult<void> forget_timeline(const std::string& uuid, const api::RecoveryRecord& recovery, const api::Timeline& timeline,
+                                      HistoryUse use);
 
  private:
   api::ArchiveRecord record() const;

@@ -49,6 +49,21 @@ std::vector<std::string> jobs_awaiting_recovery(const cluster::ClusterState& sta
   return names;
 }
 
+// REQUIRES: the recovery is off. If the table's deletion ended it, the last backup was created at that moment.
+bool has_available_last_backup(const cluster::ClusterState& state, const std::string& uuid, const api::RecoveryRecord& recovery) {
+  const std::string id_then = api::backup_id({}, recovery.disabled);
+  bool available = false;
+  state.documents.list_indexed(api::backup_listing("SYSTEM", recovery.table), id_then.substr(0, id_then.find('-')),
+                               [&](const std::string& id, const std::string& document) {
+                                 const auto backup = api::decode_backup(id, document);
+                                 if (!backup || backup->table.uuid != uuid)
+                                   return !backup || backup->created <= recovery.disabled;
+                                 available = backup->status == api::BackupRecord::Status::kAvailable;
+                                 return false;
+                               });
+  return available;
+}
+
 }  // namespace
 
 void BackupPlanner::plan(const JobStep& step) {
@@ -64,12 +79,16 @@ void BackupPlanner::plan(const JobStep& step) {
     has_work_ = false;
     idle_until_ = now_ + kIdlePlanInterval;
     unreadable_.clear();
+    if (now_ >= kept_histories_until_) {
+      kept_histories_.clear();
+      kept_histories_until_ = idle_until_;
+    }
     plan_archive(*state);
     for (const std::string& name : open_.unreadable) note_unreadable(name);
     for (const api::BackupRecord& backup : open_.backups) plan_backup(*state, backup);
     if (leads_metadata()) plan_expiries(*state);
     state->documents.list(model::DocumentKind::kRecovery, "", [&](const std::string& uuid, const std::string& document) {
-      plan_recovery(*state, uuid, document);
+      if (!kept_histories_.contains(uuid)) plan_recovery(*state, uuid, document);
       return true;
     });
     for (const api::ExportRecord& record : open_.exports) plan_export(*state, record);
@@ -174,6 +193,7 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
   ArchiveJob job{.kind = "backup", .subject = backup.id, .table = backup.table.name};
   if (backup.status == api::BackupRecord::Status::kDeleted) {
     has_work_ = true;
+    kept_histories_.erase(backup.table.uuid);
     if (!removable) return;
     if (backup.system() && backup.source.empty() && logged_cancelled_.insert(backup.id).second)
       spdlog::warn("archive: the last backup of deleted table {} was given up, and its history goes too", backup.table.name);
@@ -193,7 +213,7 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
   // Only the deleted table's history can make room for its last backup. The cluster keeps the items meanwhile.
   if (backup.system() && jobs_.found_archive_full("backup/" + backup.id)) {
     const auto recovery = recovery_record_of(state, table->uuid);
-    if (recovery) plan_timeline_deletion(table->uuid, *recovery);
+    if (recovery) plan_timeline_deletion(table->uuid, *recovery, HistoryUse::kOver);
     if (recovery && logged_full_.insert(backup.id).second)
       spdlog::warn("archive: it is full, so the history of deleted table {} goes before its last backup is complete",
                    backup.table.name);
@@ -212,8 +232,14 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
   const std::string name = "recovery/" + uuid;
   const auto recovery = api::decode_recovery(document);
   if (!recovery) return note_unreadable(name);
+  const HistoryUse use =
+      recovery->on() || has_available_last_backup(state, uuid, *recovery) ? HistoryUse::kKept : HistoryUse::kOver;
+  if (!recovery->on() && use == HistoryUse::kKept && !next_timeline_to_delete(uuid, *recovery, use)) {
+    kept_histories_.insert(uuid);
+    return;
+  }
   has_work_ = true;
-  if (leads_metadata() && !holds_.awaits_last_backup(uuid)) plan_timeline_deletion(uuid, *recovery);
+  if (leads_metadata() && !holds_.awaits_last_backup(uuid)) plan_timeline_deletion(uuid, *recovery, use);
   if (!recovery->on()) return;
   jobs_.keep(name);
   const model::Table* table = ArchiveClient::find(state, recovery->table, uuid);
@@ -250,20 +276,27 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
 }
 
 // One at a time. The record goes with its current timeline, so that is the last.
-void BackupPlanner::plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery) {
+std::optional<api::Timeline> BackupPlanner::next_timeline_to_delete(const std::string& uuid, const api::RecoveryRecord& recovery,
+                                                                    HistoryUse use) const {
   const model::Stamp kept_from = recovery.kept_from(model::Stamp{wall_clock_micros()});
   std::vector<api::Timeline> timelines = recovery.earlier;
   if (timelines.empty() && !recovery.on()) timelines.push_back(recovery.current());
   const auto over = std::ranges::find_if(timelines, [&](const api::Timeline& one) {
     // The next timeline's first base has to know that the table had another history (recovery_archiver.cpp).
     if (!one.owned && recovery.on() && recovery.latest == model::Stamp{}) return false;
-    return (one.retired || !recovery.on() || one.latest < kept_from) && !holds_.reads_timeline(uuid, one.since);
+    const bool retired = one.retired && one.since != recovery.current().since;
+    return (retired || use == HistoryUse::kOver || one.latest < kept_from) && !holds_.reads_timeline(uuid, one.since);
   });
-  if (over == timelines.end()) return;
+  return over == timelines.end() ? std::nullopt : std::optional(*over);
+}
+
+void BackupPlanner::plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery, HistoryUse use) {
+  const auto over = next_timeline_to_delete(uuid, recovery, use);
+  if (!over) return;
   // Such a visit may still write to the timeline, which would void its mark or bring back deleted objects.
   if (recovery.on() && jobs_.runs_outdated_visit("recovery/" + uuid, recovery.enabled)) return;
-  const auto forget = [this, uuid, recovery, timeline = *over](ArchiveJobMemory&, uint32_t) {
-    return owner_.forget_timeline(uuid, recovery, timeline);
+  const auto forget = [this, uuid, recovery, timeline = *over, use](ArchiveJobMemory&, uint32_t) {
+    return owner_.forget_timeline(uuid, recovery, timeline, use);
   };
   // Once recovery is off, the deletion takes the name of the visits, so it waits for one that still runs here.
   jobs_.want({.kind = recovery.on() ? "timeline_deletion" : "recovery",

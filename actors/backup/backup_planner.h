@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -29,7 +30,9 @@ class BackupPlanner {
   void plan_expiries(const cluster::ClusterState& state);
   void plan_backup(const cluster::ClusterState& state, const api::BackupRecord& backup);
   void plan_recovery(const cluster::ClusterState& state, const std::string& uuid, const std::string& document);
-  void plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery);
+  std::optional<api::Timeline> next_timeline_to_delete(const std::string& uuid, const api::RecoveryRecord& recovery,
+                                                       HistoryUse use) const;
+  void plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery, HistoryUse use);
   void plan_export(const cluster::ClusterState& state, const api::ExportRecord& record);
   void plan_bulk_put(const cluster::ClusterState& state, const api::BulkRecord& record);
   void plan_restore(const cluster::ClusterState& state, const model::Table& table, const model::Restore& restore);
@@ -56,6 +59,9 @@ class BackupPlanner {
   JobTime now_{};
   JobTime idle_until_{};
   bool has_work_ = true;  // for this node or another; or it is not known
+  // Deleted tables with nothing to delete yet, by uuid. There may be thousands, so they are examined only once a minute.
+  std::set<std::string> kept_histories_;
+  JobTime kept_histories_until_{};
   std::set<std::string> unreadable_;
   std::set<std::string> logged_unreadable_;
   std::set<std::string> logged_full_;  // ids of last backups

@@ -28,7 +28,8 @@ bool awaits_archive(const cluster::ClusterState& state, const model::Restore& re
 
 Holds Holds::of(const cluster::ClusterState& state, const OpenRecords& open) {
   Holds holds;
-  state.documents.list(model::DocumentKind::kRecovery, "", [&](const std::string& uuid, const std::string& document) {
+  const api::DocumentKey running{model::DocumentKind::kRecovery, api::DocumentIndex::kOpen};
+  state.documents.list_indexed(running, "", [&](const std::string& uuid, const std::string& document) {
     const auto recovery = api::decode_recovery(document);
     const model::Table* table = recovery && recovery->on() ? state.find(recovery->table) : nullptr;
     if (recovery && table != nullptr && table->uuid == uuid)

@@ -187,6 +187,14 @@ void tell_if_key_was_replaced(const BackupCommand& command, ServiceClient& clien
     tell_key_is_replaced(command.table, key);
 }
 
+// The API restores only existing tables to a time, so the history of a deleted one has to be read from the archive.
+std::string deleted_history_advice(const BackupCommand& command, const std::vector<MatchingBackup>& backups) {
+  const auto at = model::to_number<double>(command.time);
+  if (std::ranges::none_of(backups, [&](const MatchingBackup& one) { return at && one.is_final && one.time > *at; })) return {};
+  return "; to restore the deleted table from its history, run `stator restore --from ARCHIVE --table " +
+         shell_quoted(command.source) + " --at " + backup_time_text(at) + " --into " + shell_quoted(command.table) + "`";
+}
+
 int restore_table(const BackupCommand& command, ServiceClient& client) {
   const bool from_backup = command.source.starts_with("arn:");
   std::string body;
@@ -209,7 +217,8 @@ int restore_table(const BackupCommand& command, ServiceClient& client) {
     by_arn.source = named->arn;
     return restore_table(by_arn, client);
   }
-  if (!backups.empty()) return print_error(answer.error().message + backup_advice(command, backups));
+  if (!backups.empty())
+    return print_error(answer.error().message + deleted_history_advice(command, backups) + backup_advice(command, backups));
   if (!answer.ok()) return fail_with(answer.error());
   const auto has_ended = [](const client::DescribedTable& table) { return !table.ok() || client::is_active(table); };
   const auto table = client::await_table(client, command.table, os::Retry({kBackupPoll, kBackupPoll}), has_ended);
