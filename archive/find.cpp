@@ -75,7 +75,7 @@ Result<void> add_timeline(const ObjectStore& store, const std::string& folder, S
   return {};
 }
 
-Result<Sources> list_sources(const ObjectStore& store, std::vector<std::string>& problems, Sources& unread) {
+Result<Sources> read_timelines(const ObjectStore& store, std::vector<std::string>& problems, Sources& unread) {
   Sources sources;
   const auto recoveries = list_recoveries(store);
   if (!recoveries) return Failure(recoveries.error());
@@ -84,6 +84,13 @@ Result<Sources> list_sources(const ObjectStore& store, std::vector<std::string>&
     if (!added && !is_of_one_source(added.error())) return Failure(added.error());
     if (!added) problems.push_back(added.error().text());
   }
+  return sources;
+}
+
+Result<Sources> list_sources(const ObjectStore& store, std::vector<std::string>& problems, Sources& unread) {
+  auto timelines = read_timelines(store, problems, unread);
+  if (!timelines) return timelines;
+  Sources sources = std::move(*timelines);
   const auto backups = list_backups(store);
   if (!backups) return Failure(backups.error());
   std::map<std::string, model::Stamp> deleted;  // by uuid: when
@@ -400,6 +407,32 @@ Result<FoundBackup> find_backup(const ObjectStore& store, const std::string& id)
   if (bare.empty() || listed->empty())
     return not_found("The archive has no backup '" + id + "': `stator backup verify` lists what it has");
   return open_listed_backup(store, listed->front());
+}
+
+Result<Chosen> list_timelines(const ObjectStore& store) {
+  Chosen found;
+  Sources unread;
+  auto timelines = read_timelines(store, found.problems, unread);
+  if (!timelines) return Failure(timelines.error());
+  found.sources = std::move(*timelines);
+  return found;
+}
+
+Result<Source> choose_period(const Chosen& timelines, const Period& period) {
+  Sources of_table = timelines.sources;
+  std::erase_if(of_table, [&](const Source& one) { return one.table.uuid != period.uuid; });
+  if (of_table.empty() && !timelines.problems.empty()) return not_found(timelines.problems.front());
+  if (of_table.empty()) return not_found("The archive has no history of this table: give the server's archive with --archive");
+  Sources whole = of_table;
+  std::erase_if(whole, [&](const Source& one) {
+    return !has_begun_at(one, period.from) || one.latest < period.to || (!period.id.empty() && one.id != period.id);
+  });
+  if (whole.size() == 1) return whole.front();
+  if (!whole.empty())
+    return not_found("The archive has several histories of that period: choose with --id" + describe_sources(whole));
+  return not_found(
+      "The table's history has a gap in that period, or does not reach that far. Choose a period within one of these:" +
+      describe_sources(of_table));
 }
 
 Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {

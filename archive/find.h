@@ -52,4 +52,15 @@ struct Chosen {
 Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted);
 Result<Snapshot> open_source(const ObjectStore& store, const Source& source);
 
+// The timelines of all tables, and what cannot be read.
+Result<Chosen> list_timelines(const ObjectStore& store);
+struct Period {
+  std::string uuid;  // of a table
+  model::Stamp from;
+  model::Stamp to;
+  std::string id;  // of a timeline; empty: any
+};
+// The one timeline that has the whole period. Its first moment may be later than `from` by less than a millisecond.
+Result<Source> choose_period(const Chosen& timelines, const Period& period);
+
 }  // namespace stator::archive

@@ -1,112 +1,18 @@
-// Changes by key in LevelDB; its write buffer and its filters are all that they take of the memory.
+// Changes are sorted by key, and then merged with the items.
 #include "archive/moment.h"
 
 #include <optional>
 
-#include "archive/archive_store.h"
-#include "leveldb/db.h"
-#include "leveldb/filter_policy.h"
 #include "model/byte_order.h"
 #include "model/key.h"
-#include "storage/files/status.h"
 
 namespace stator::archive {
 namespace {
 
-constexpr size_t kScratchMemory = 16 * 1024 * 1024;
-constexpr int kScratchFilterBits = 10;  // for each key
-
 // Before a key in the database: the last change before a window, and the last one in it. A moment has the first kind only.
 constexpr char kBefore = 'b';
 constexpr char kWithin = 'w';
-
-Failure scratch_failed(const leveldb::Status& status, const std::string& folder) {
-  // Damage to these files says nothing about the archive, and another attempt writes them again.
-  const bool full = storage::code_of(status) == storage::ErrorCode::kNoSpace;
-  return Failure(storage::Error{full ? storage::ErrorCode::kNoSpace : storage::ErrorCode::kIo,
-                                "Changes of the archive cannot be sorted, which takes room for them: " + status.ToString(),
-                                folder});
-}
-
-class ChangesByKey {
- public:
-  static Result<std::unique_ptr<ChangesByKey>> open(const Scratch& scratch) {
-    std::unique_ptr<ChangesByKey> changes(new ChangesByKey(scratch));
-    (void)scratch.files->CreateDir(storage::directory_of(scratch.folder));
-    (void)leveldb::DestroyDB(scratch.folder, changes->options_);  // of a process that ended in the middle
-    leveldb::DB* database = nullptr;
-    if (const auto status = leveldb::DB::Open(changes->options_, scratch.folder, &database); !status.ok())
-      return scratch_failed(status, scratch.folder);
-    changes->database_.reset(database);
-    return changes;
-  }
-  ~ChangesByKey() {
-    database_.reset();
-    (void)leveldb::DestroyDB(scratch_.folder, options_);
-  }
-  ChangesByKey(const ChangesByKey&) = delete;
-
-  Result<void> put(char kind, const std::string& key, std::string_view value) {
-    empty_ = false;
-    return done(database_->Put({}, kind + hidden(key), hidden(value)));
-  }
-  // Nothing where there is none; afterwards there is none.
-  Result<std::optional<std::string>> take(char kind, const std::string& key) {
-    const std::string stored = kind + hidden(key);
-    std::string value;
-    auto status = database_->Get(checked_reads(), stored, &value);
-    if (status.IsNotFound()) return std::optional<std::string>();
-    if (status.ok()) status = database_->Delete({}, stored);
-    if (!status.ok()) return scratch_failed(status, scratch_.folder);
-    auto clear = shown(std::move(value));
-    if (!clear) return Failure(clear.error());
-    return std::optional(std::move(*clear));
-  }
-  // All that were not taken.
-  Result<void> visit(char kind, const std::function<Result<void>(const std::string& key, std::string_view value)>& visit) const {
-    const std::unique_ptr<leveldb::Iterator> entry(database_->NewIterator(checked_reads()));
-    for (entry->Seek(std::string(1, kind)); entry->Valid() && entry->key()[0] == kind; entry->Next()) {
-      const auto key = shown(entry->key().ToString().substr(1)), value = shown(entry->value().ToString());
-      if (!key || !value) return Failure((key ? value : key).error());
-      if (auto visited = visit(*key, *value); !visited) return visited;
-    }
-    return done(entry->status());
-  }
-  bool empty() const { return empty_; }
-
- private:
-  explicit ChangesByKey(const Scratch& scratch) : scratch_(scratch) {
-    options_.env = scratch.files.get();
-    options_.create_if_missing = true;
-    options_.paranoid_checks = true;  // or a compaction would copy damaged rows under a new checksum
-    options_.write_buffer_size = kScratchMemory;
-    options_.filter_policy = filter_.get();  // every item is looked up, and most have no change
-    if (scratch.encrypted) key_ = model::MasterKeys::of_bytes(random_key_bytes());
-  }
-  static leveldb::ReadOptions checked_reads() {
-    leveldb::ReadOptions options;
-    options.verify_checksums = true;
-    return options;
-  }
-  // Sealing is deterministic, so a sealed key can be looked up.
-  std::string hidden(std::string_view bytes) const { return key_ ? key_->seal(bytes, {}) : std::string(bytes); }
-  Result<std::string> shown(std::string bytes) const {
-    if (!key_) return bytes;
-    auto clear = key_->open(bytes, {});
-    if (!clear) return scratch_failed(leveldb::Status::Corruption(clear.error()), scratch_.folder);
-    return std::move(*clear);
-  }
-  Result<void> done(const leveldb::Status& status) const {
-    return status.ok() ? Result<void>() : Result<void>(scratch_failed(status, scratch_.folder));
-  }
-
-  const Scratch scratch_;
-  std::optional<model::MasterKeys> key_;  // never stored
-  const std::unique_ptr<const leveldb::FilterPolicy> filter_{leveldb::NewBloomFilterPolicy(kScratchFilterBits)};
-  leveldb::Options options_;
-  std::unique_ptr<leveldb::DB> database_;
-  bool empty_ = true;
-};
+constexpr char kReplaced = 'r';  // before a key and a number: an earlier change in the window
 
 std::string key_json(const model::KeySchema& schema, const std::string& key) {
   std::string text;
@@ -114,23 +20,39 @@ std::string key_json(const model::KeySchema& schema, const std::string& key) {
   return text;
 }
 
-std::string stamped(model::Stamp stamp, std::string_view item) {
+// A change in a window, after the number of the item's changes that it has replaced there.
+std::string encode_within(uint64_t replaced, model::Stamp stamp, std::string_view item) {
   std::string value;
+  model::append_big_endian(value, replaced);
   model::append_big_endian(value, stamp.micros);
   return value.append(item);
 }
 
-}  // namespace
-
-void clear_scratch(const Scratch& above) {
-  leveldb::Options options;
-  options.env = above.files.get();
-  std::vector<std::string> left;
-  if (!above.files->GetChildren(above.folder, &left).ok()) return;
-  for (const std::string& name : left) {
-    if (name != "." && name != "..") (void)leveldb::DestroyDB(above.folder + "/" + name, options);
-  }
+ItemChange decode_within(std::string_view value) {
+  return {.key = {},
+          .before = {},
+          .after = value.substr(2 * sizeof(uint64_t)),
+          .written = {model::load_big_endian<uint64_t>(value.data() + sizeof(uint64_t))},
+          .earlier_writes = model::load_big_endian<uint64_t>(value.data())};
 }
+
+std::string replaced_key(std::string key, uint64_t number) {
+  model::append_big_endian(key, number);
+  return key;
+}
+
+Result<void> put_within(ScratchTable& changes, const std::string& key, model::Stamp stamp, std::string_view item,
+                        WindowWrites writes) {
+  const auto found = writes == WindowWrites::kAll ? changes.get(kWithin, key) : std::optional<std::string>();
+  if (!found) return Failure(found.error());
+  const std::optional<std::string>& previous = *found;
+  if (!previous) return changes.put(kWithin, key, encode_within(0, stamp, item));
+  const uint64_t number = decode_within(*previous).earlier_writes;
+  if (auto kept = changes.put(kReplaced, replaced_key(key, number), *previous); !kept) return kept;
+  return changes.put(kWithin, key, encode_within(number + 1, stamp, item));
+}
+
+}  // namespace
 
 Result<void> read_moment(const ObjectStore& store, const Snapshot& snapshot, const Scratch& scratch, const ItemVisitor& visit) {
   return read_moment_items(store, snapshot, scratch, [&](std::string_view json, const KeyedItem&) { return visit(json); });
@@ -138,7 +60,7 @@ Result<void> read_moment(const ObjectStore& store, const Snapshot& snapshot, con
 
 Result<void> read_moment_items(const ObjectStore& store, const Snapshot& snapshot, const Scratch& scratch,
                                const KeyedItemVisitor& visit) {
-  const auto changes = ChangesByKey::open(scratch);
+  const auto changes = ScratchTable::open(scratch);
   if (!changes) return Failure(changes.error());
   LineChecker keys(snapshot.base.table);
   const auto sorted = read_changes(store, snapshot, [&](const Line& line) -> Result<void> {
@@ -167,36 +89,53 @@ Result<void> read_moment_items(const ObjectStore& store, const Snapshot& snapsho
 
 Result<void> read_window(const ObjectStore& store, const Snapshot& snapshot, model::Stamp from, const Scratch& scratch,
                          const ChangeVisitor& visit) {
-  const auto changes = ChangesByKey::open(scratch);
-  if (!changes) return Failure(changes.error());
+  const auto changes = ScratchTable::open(scratch);
+  return changes ? read_window(store, snapshot, from, **changes, WindowWrites::kLast, visit) : Failure(changes.error());
+}
+
+Result<void> read_window(const ObjectStore& store, const Snapshot& snapshot, model::Stamp from, ScratchTable& changes,
+                         WindowWrites writes, const ChangeVisitor& visit) {
   LineChecker keys(snapshot.base.table);
   bool any = false;
   const auto sorted = read_changes(store, snapshot, [&](const Line& line) -> Result<void> {
     const auto key = keys.key_of(line);
     if (!key) return Failure(key.error());
     const std::string_view item = line.deleted ? std::string_view() : line.item;
-    if (line.stamp < from) return (*changes)->put(kBefore, *key, item);
+    if (line.stamp < from) return changes.put(kBefore, *key, item);
     any = true;
-    return (*changes)->put(kWithin, *key, stamped(line.stamp, item));
+    return put_within(changes, *key, line.stamp, item, writes);
   });
   if (!sorted || !any) return sorted;
   // `item`: as it was read of the table; empty: it was not there.
   const auto tell = [&](const std::string& key, std::string_view item, std::string_view within) -> Result<void> {
-    const auto before = (*changes)->take(kBefore, key);
+    const auto before = changes.take(kBefore, key);
     if (!before) return Failure(before.error());
-    const model::Stamp written{model::load_big_endian<uint64_t>(within.data())};
-    const std::string_view was = *before ? std::string_view(**before) : item, is = within.substr(sizeof(uint64_t));
-    return was.empty() && is.empty() ? Result<void>() : visit({key_json(snapshot.base.table.key, key), was, is, written});
+    ItemChange change = decode_within(within);
+    change.before = *before ? std::string_view(**before) : item;
+    if (change.before.empty() && change.after.empty()) return {};
+    const std::string json = key_json(snapshot.base.table.key, key);
+    change.key = json;
+    change.item_key = key;
+    return visit(change);
   };
   const auto passed = read_items(store, snapshot, [&](const Line& line) -> Result<void> {
     const auto key = keys.key_of(line);
     if (!key) return Failure(key.error());
-    const auto within = (*changes)->take(kWithin, *key);
+    const auto within = changes.take(kWithin, *key);
     if (!within) return Failure(within.error());
     return *within ? tell(*key, line.item, **within) : Result<void>();
   });
   if (!passed) return passed;
-  return (*changes)->visit(kWithin, [&](const std::string& key, std::string_view within) { return tell(key, {}, within); });
+  return changes.visit(kWithin, [&](const std::string& key, std::string_view within) { return tell(key, {}, within); });
+}
+
+Result<ItemWrite> read_earlier_write(const ScratchTable& changes, const std::string& item_key, uint64_t number) {
+  const auto found = changes.get(kReplaced, replaced_key(item_key, number));
+  if (!found) return Failure(found.error());
+  const std::optional<std::string>& value = *found;
+  if (!value) return Failure(storage::Error{storage::ErrorCode::kIo, "A change is missing from the temporary files", {}});
+  const ItemChange change = decode_within(*value);
+  return ItemWrite{change.written, std::string(change.after)};
 }
 
 }  // namespace stator::archive

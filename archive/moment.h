@@ -3,25 +3,14 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "archive/line_checker.h"
+#include "archive/scratch_table.h"
 #include "archive/snapshot.h"
-#include "storage/files/env.h"
 
 namespace stator::archive {
-
-// Where the temporary database lies. The folder is made and goes again; nobody else uses it at the time.
-struct Scratch {
-  std::shared_ptr<storage::FileSystem> files;
-  std::string folder;
-  bool encrypted = false;  // with a key that only this process has
-};
-
-// Deletes what processes that ended in the middle left in folders below this one.
-void clear_scratch(const Scratch& above);
 
 // `item`: JSON, {"pk":{"S":"a"}}, that a restore would take (line_checker.h).
 using ItemVisitor = std::function<Result<void>(std::string_view item)>;
@@ -33,15 +22,29 @@ Result<void> read_moment_items(const ObjectStore& store, const Snapshot& snapsho
                                const KeyedItemVisitor& visit);
 
 struct ItemChange {
-  std::string_view key;     // JSON, as the next two
-  std::string_view before;  // empty: it was not there
-  std::string_view after;   // empty: it is not there any more
-  model::Stamp written;     // last
+  std::string_view key;            // JSON, as the next two
+  std::string_view before;         // empty: it was not there
+  std::string_view after;          // empty: it is not there any more
+  model::Stamp written;            // last
+  uint64_t earlier_writes = 0;     // in the window; counted only with WindowWrites::kAll
+  std::string_view item_key = {};  // model::item_key
 };
 using ChangeVisitor = std::function<Result<void>(const ItemChange& change)>;
 // The items that were written from `from` up to the snapshot's time, but for those that came and went meanwhile. Requires that
 // the snapshot was opened with a begin before `from`.
 Result<void> read_window(const ObjectStore& store, const Snapshot& snapshot, model::Stamp from, const Scratch& scratch,
                          const ChangeVisitor& visit);
+
+enum class WindowWrites : uint8_t { kLast, kAll };
+// The same in the caller's table, of which it uses the kinds in lower case.
+Result<void> read_window(const ObjectStore& store, const Snapshot& snapshot, model::Stamp from, ScratchTable& changes,
+                         WindowWrites writes, const ChangeVisitor& visit);
+
+struct ItemWrite {
+  model::Stamp stamp;
+  std::string item;  // JSON; empty if it was deleted
+};
+// `number` counts from 0, the oldest, and is below the item's `earlier_writes`. Works as long as `changes` lives.
+Result<ItemWrite> read_earlier_write(const ScratchTable& changes, const std::string& item_key, uint64_t number);
 
 }  // namespace stator::archive

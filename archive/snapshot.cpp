@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace stator::archive {
 namespace {
@@ -164,6 +165,18 @@ Result<Snapshot> open_timeline(const ObjectStore& store, const std::string& reco
   Snapshot snapshot{std::move(*base), time, {}};
   if (auto found = find_changes(store, recovery, progress, entry.first_list, snapshot); !found) return Failure(found.error());
   return snapshot;
+}
+
+// Only the oldest stamp of an object is known, so the partition's next object has to show where it ends.
+void skip_changes_before(Snapshot& snapshot, model::Stamp time) {
+  std::vector<ObjectInfo> all = std::exchange(snapshot.changes, {});
+  for (size_t i = 0; i < all.size(); ++i) {
+    const ObjectInfo& next = all[std::min(i + 1, all.size() - 1)];
+    const auto own = parse_changes_name(all[i].name), following = parse_changes_name(next.name);
+    const bool is_followed = own && following && own->partition == following->partition && own->last < following->first;
+    if (!is_followed || next.oldest == model::Stamp{} || next.oldest.micros + kLateCommitMicros >= time.micros)
+      snapshot.changes.push_back(std::move(all[i]));
+  }
 }
 
 Result<void> read_items(const ObjectStore& store, const Snapshot& snapshot, const LineVisitor& visit) {

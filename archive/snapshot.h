@@ -28,6 +28,9 @@ Result<Snapshot> open_recovery(const ObjectStore& store, const std::string& reco
 Result<Snapshot> open_timeline(const ObjectStore& store, const std::string& recovery, const Progress& progress, model::Stamp time,
                                model::Stamp begin = model::Stamp{UINT64_MAX});
 
+// Leaves out objects that have only changes from before `time`. The rest no longer makes a state of the table.
+void skip_changes_before(Snapshot& snapshot, model::Stamp time);
+
 using LineVisitor = std::function<Result<void>(const Line& line)>;
 Result<void> read_items(const ObjectStore& store, const Snapshot& snapshot, const LineVisitor& visit);
 Result<void> read_changes(const ObjectStore& store, const Snapshot& snapshot, const LineVisitor& visit);

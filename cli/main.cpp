@@ -32,6 +32,7 @@
 #include "cli/init/init_command.h"
 #include "cli/options/serve_options.h"
 #include "cli/recovery/repair_command.h"
+#include "cli/recovery/undo_command.h"
 #include "cli/server_names.h"
 #include "cli/sql/sql.h"
 #include "cli/streams/stream_consume.h"
@@ -127,6 +128,11 @@ int table_main(const Invocation& call) {
 int restore_main(const Invocation& call) {
   const auto command = read_restore_command(call.arguments, environment_variable, call.program);
   return command ? run_restore(*command, environment_variable) : print_message(command.error());
+}
+
+int undo_main(const Invocation& call) {
+  const auto command = read_undo_command(call.arguments, environment_variable, call.program);
+  return command ? run_undo(*command, environment_variable) : print_message(command.error());
 }
 
 int backup_main(const Invocation& call) {
@@ -225,6 +231,7 @@ constexpr std::array kCommands{
     Command{"Data", "copy", "Copy live tables from one DynamoDB endpoint to another", copy_main},
     Command{"Data", "backup", "Back up and restore tables", backup_main},
     Command{"Data", "restore", "Read tables from an archive, without their cluster", restore_main},
+    Command{"Data", "undo", "Revert the writes of a period, from a table's history", undo_main},
     Command{"Data", "insights", "Show a table's most used and most throttled keys", insights_main},
     Command{"Data", "requests", "Show recent slow and failed requests", requests_main},
     Command{"Streams", "stream", "Print or consume a table's changes", stream_main},

@@ -15,13 +15,6 @@ namespace {
 
 constexpr size_t kSessionSecretBytes = 32;
 
-std::string ask_operator(const char* question) {
-  std::cout << question << std::flush;
-  std::string answer;
-  std::getline(std::cin, answer);
-  return answer;
-}
-
 // RecoveryRequest::confirm. --yes does not answer for the keys: either default would surprise somebody.
 std::optional<std::string> confirm_recovery(RecoveryKind kind, const RecoveryFlags& flags, const std::string& report,
                                             bool keys_in_doubt) {
@@ -36,6 +29,13 @@ std::optional<std::string> confirm_recovery(RecoveryKind kind, const RecoveryFla
 }
 
 }  // namespace
+
+std::string ask_operator(const char* question) {
+  std::cout << question << std::flush;
+  std::string answer;
+  std::getline(std::cin, answer);
+  return answer;
+}
 
 model::Result<RecoveryOutcome, std::string> run_recovery(RecoveryKind kind, std::vector<std::string> folders,
                                                          const RecoveryFlags& flags) {

@@ -15,6 +15,9 @@ struct RecoveryFlags {
   bool yes = false;
 };
 
+// Returns a line of standard input; empty at its end.
+std::string ask_operator(const char* question);
+
 // Declining is an error.
 model::Result<RecoveryOutcome, std::string> run_recovery(RecoveryKind kind, std::vector<std::string> folders,
                                                          const RecoveryFlags& flags);
