@@ -47,10 +47,9 @@ def test_a_restore_of_all_tables_names_one_that_was_deleted_after_its_moment(own
             TableName=name, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True}
         )
     before = site.archived()
-    table_id = site.client.delete_table(TableName="payments")["TableDescription"]["TableId"]
+    site.client.delete_table(TableName="payments")
     site.logs("table payments was backed up")
     after = site.archived()
-    wait_until(lambda: not site.objects(f"tables/{table_id}/"), "the deleted table's history is gone")
     site.server.stop()
     for moment, code in ((before, 1), (after, 0)):
         new = own_server()

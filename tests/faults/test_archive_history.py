@@ -98,6 +98,7 @@ def test_jobs_can_be_cancelled(site):
         assert stator("backup", "cancel", table, "--endpoint", site.server.endpoint).stdout == "jobs cancelled: 1\n"
     assert "It was cancelled" in tables.refusal(site.client.describe_table, TableName=target)[1]
     assert site.backups() == {done: "AVAILABLE"}
+    site.recover(on=False)  # or the history would stay with the final backup
     site.client.delete_table(TableName=TABLE)
     away.rename(site.archive)
     assert site.restored(done) == ["a"]

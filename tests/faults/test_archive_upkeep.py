@@ -115,6 +115,35 @@ def test_a_deleted_item_leaves_the_history_of_a_quiet_table(own_server, tmp_path
     assert len(list(site.archive.glob("tables/*/*/bases/*/base.json"))) == 1
 
 
+@pytest.mark.parametrize("days", [1, 35])
+def test_a_deleted_table_keeps_its_history_within_its_period(own_server, tmp_path, days):
+    """The history used to go as soon as the final backup was complete, which has the mistake that the user wants to undo."""
+    clock = WallClock(tmp_path, 1)
+    site = Site(lambda **options: own_server(env={**os.environ, **clock.environment()}, **options), tmp_path).with_table()
+    period = {"PointInTimeRecoveryEnabled": True, "RecoveryPeriodInDays": days}
+    site.client.update_continuous_backups(TableName=TABLE, PointInTimeRecoverySpecification=period)
+    before = site.archived()
+    site.put("mistake")
+    site.client.delete_table(TableName=TABLE)
+    site.logs(f"table {TABLE} was backed up")
+    # Once a backup that is deleted later has gone, the history has had its turn too.
+    tables.create(site.client, name="other")
+    arn = site.client.create_backup(TableName="other", BackupName="one")["BackupDetails"]["BackupArn"]
+    wait_until(lambda: site.backups()[arn] == "AVAILABLE", "the backup is there")
+    site.client.delete_backup(BackupArn=arn)
+    wait_until(lambda: not site.objects(f"backups/{arn.rpartition('/')[2]}"), "the backup is gone")
+
+    server = ["--endpoint", site.server.endpoint]
+    advice = stator("backup", "restore", TABLE, TABLE, "--at", before, *server, code=1).stderr
+    stator(*re.search(r"`stator (restore .*?)`", advice)[1].replace("ARCHIVE", str(site.archive)).split(), *server)
+    assert site.keys(TABLE) == ["a"]
+    site.server.stop()
+    clock.set(f"+{days * DAY_S + (7200 if days == 1 else 60)}")
+    site.start()
+    wait_until(lambda: not site.objects("tables/"), "the history is gone")
+    assert len(site.client.list_backups(BackupType="SYSTEM")["BackupSummaries"]) == (days == 1)
+
+
 def test_old_history_expires_while_new_changes_do_not_fit(own_server, aws, tmp_path):
     clock = WallClock(tmp_path, 1)
     environment = {**os.environ, **clock.environment()}
