@@ -32,7 +32,7 @@
 #include "cli/init/init_command.h"
 #include "cli/options/serve_options.h"
 #include "cli/recovery/repair_command.h"
-#include "cli/recovery/undo_command.h"
+#include "cli/undo/undo_command.h"
 #include "cli/server_names.h"
 #include "cli/sql/sql.h"
 #include "cli/streams/stream_consume.h"

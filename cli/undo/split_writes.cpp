@@ -1,5 +1,5 @@
 // Each timestamp has a row with two lines: an item whose write is undone, and one whose write stays. Either may be empty.
-#include "cli/recovery/split_writes.h"
+#include "cli/undo/split_writes.h"
 
 #include "api/imports/problem.h"
 #include "archive/catalog.h"

@@ -1,5 +1,5 @@
 // A stored write has two lines of JSON, `left` and `earlier`. An absent item is an empty line.
-#include "cli/recovery/undo_plan.h"
+#include "cli/undo/undo_plan.h"
 
 #include <algorithm>
 #include <cstdio>

@@ -5,7 +5,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "cli/recovery/undo_plan.h"
+#include "cli/undo/undo_plan.h"
 
 namespace stator::cli {
 

@@ -1,5 +1,5 @@
 // Attributes are reverted one by one, so that a later change of one does not keep the others from going back.
-#include "cli/recovery/reversal.h"
+#include "cli/undo/reversal.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // Each write is conditional, so one that is repeated after a lost response or an interruption changes nothing.
-#include "cli/recovery/undo_writer.h"
+#include "cli/undo/undo_writer.h"
 
 #include <cstdio>
 #include <utility>

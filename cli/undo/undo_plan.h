@@ -10,8 +10,8 @@
 
 #include "archive/moment.h"
 #include "cli/copy/item_pages.h"
-#include "cli/recovery/reversal.h"
-#include "cli/recovery/split_writes.h"
+#include "cli/undo/reversal.h"
+#include "cli/undo/split_writes.h"
 
 namespace stator::cli {
 

@@ -5,7 +5,7 @@
 #include "cli/options/archive_flags.h"
 #include "cli/options/parse_options.h"
 #include "cli/options/time_option.h"
-#include "cli/recovery/undo_command.h"
+#include "cli/undo/undo_command.h"
 #include "os/wall_clock.h"
 
 namespace stator::cli {

@@ -1,5 +1,5 @@
 // The steps: find the history, wait until it has the period, show the plan, ask, and write.
-#include "cli/recovery/undo_command.h"
+#include "cli/undo/undo_command.h"
 
 #include <algorithm>
 #include <chrono>
@@ -18,7 +18,7 @@
 #include "cli/data/table_command.h"
 #include "cli/data/temporary_files.h"
 #include "cli/recovery/recovery_prompt.h"
-#include "cli/recovery/undo_writer.h"
+#include "cli/undo/undo_writer.h"
 #include "client/table_description.h"
 #include "model/text.h"
 #include "os/wall_clock.h"
