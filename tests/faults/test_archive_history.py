@@ -98,7 +98,6 @@ def test_jobs_can_be_cancelled(site):
         assert stator("backup", "cancel", table, "--endpoint", site.server.endpoint).stdout == "jobs cancelled: 1\n"
     assert "It was cancelled" in tables.refusal(site.client.describe_table, TableName=target)[1]
     assert site.backups() == {done: "AVAILABLE"}
-    site.recover(on=False)  # or the history would stay with the final backup
     site.client.delete_table(TableName=TABLE)
     away.rename(site.archive)
     assert site.restored(done) == ["a"]
@@ -202,6 +201,7 @@ def test_a_restore_outlives_its_source(site):
     second = site.archived()
     away = site.restart_without_archive()
     target = site.begin_restore(second)
+    site.recover(on=False)  # or the history would stay with the final backup
     site.client.delete_table(TableName=TABLE)
     away.rename(site.archive)
     assert site.keys(target) == ["a", "b"]
