@@ -29,6 +29,7 @@
 #include "cli/data/restore.h"
 #include "cli/data/table_command.h"
 #include "cli/demo/demo.h"
+#include "cli/diff/diff_command.h"
 #include "cli/init/init_command.h"
 #include "cli/options/serve_options.h"
 #include "cli/recovery/repair_command.h"
@@ -118,6 +119,11 @@ int export_main(const Invocation& call) {
 int copy_main(const Invocation& call) {
   const auto command = read_copy_command(call.arguments, call.program);
   return command ? run_copy(*command) : print_message(command.error());
+}
+
+int diff_main(const Invocation& call) {
+  const auto command = read_diff_command(call.arguments, call.program);
+  return command ? run_diff(*command) : print_message(command.error());
 }
 
 int table_main(const Invocation& call) {
@@ -229,6 +235,7 @@ constexpr std::array kCommands{
     Command{"Data", "import", "Load a CSV, JSON or Ion file into a table", import_main},
     Command{"Data", "export", "Write a table's items in a form that import reads back", export_main},
     Command{"Data", "copy", "Copy live tables from one DynamoDB endpoint to another", copy_main},
+    Command{"Data", "diff", "Print the items that differ between two tables, or since an earlier time", diff_main},
     Command{"Data", "backup", "Back up and restore tables", backup_main},
     Command{"Data", "restore", "Read tables from an archive, without their cluster", restore_main},
     Command{"Data", "undo", "Revert the writes of a period, from a table's history", undo_main},

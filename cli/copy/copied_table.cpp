@@ -19,23 +19,6 @@
 namespace stator::cli {
 namespace {
 
-// A connection moves to the next URL after a failure, so a stray one could make the copy write to the source, or
-// scan the target. `identity` is empty if the side has no such table. Nodes that are down are skipped.
-CopyResult<> check_urls_agree(const CopyClient& side, const std::string& name, const std::string& identity) {
-  if (side.server().endpoints.size() == 1) return {};
-  Server node = side.server();
-  for (const net::HttpEndpoint& endpoint : side.server().endpoints) {
-    node.endpoints = {endpoint};
-    node.health = std::make_shared<client::ServerHealth>();
-    ServiceClient client(node, Retries::kNone, side.stop());
-    const auto table = describe_table(client, name);
-    if (table && table->identity != identity)
-      return model::Failure("the URLs of " + node.side_flag + " must be nodes of one cluster, but " + origin_url(endpoint) +
-                            " has another table of this name");
-  }
-  return {};
-}
-
 std::string region_of_described(const TableState& state) {
   const auto parts = model::split(state.table["TableArn"].text, ':');
   return parts.size() > 3 ? std::string(parts[3]) : "";
@@ -127,6 +110,27 @@ std::string index_fingerprint(const TableState& state, const TemplateNode& index
 }  // namespace
 
 std::string identity_of(const TemplateNode& table) { return table["TableId"].text + "@" + table["CreationDateTime"].text; }
+
+uint64_t estimated_items(const TableState& state) {
+  return model::to_number<uint64_t>(state.table["ItemCount"].text).value_or(0);
+}
+
+// A connection moves to the next URL after a failure, so a stray one could make the copy write to the source, or
+// scan the target.
+CopyResult<> check_urls_agree(const CopyClient& side, const std::string& name, const std::string& identity) {
+  if (side.server().endpoints.size() == 1) return {};
+  Server node = side.server();
+  for (const net::HttpEndpoint& endpoint : side.server().endpoints) {
+    node.endpoints = {endpoint};
+    node.health = std::make_shared<client::ServerHealth>();
+    ServiceClient client(node, Retries::kNone, side.stop());
+    const auto table = describe_table(client, name);
+    if (table && table->identity != identity)
+      return model::Failure("the URLs of " + (node.side_flag.empty() ? "--endpoint-url" : node.side_flag) +
+                            " must be nodes of one cluster, but " + origin_url(endpoint) + " has another table of this name");
+  }
+  return {};
+}
 
 CopyResult<CopiedTable> inspect_copied_table(CopyClients& clients, const std::string& name) {
   auto source = read_table_state(clients.source, name);

@@ -21,6 +21,12 @@ struct CopiedTable {
 // Returns TableDescription::identity.
 std::string identity_of(const TemplateNode& table);
 
+uint64_t estimated_items(const TableState& state);
+
+// Fails if the side's URLs lead to different tables. `identity` is empty if it has no such table. Nodes that are down are
+// skipped.
+CopyResult<> check_urls_agree(const CopyClient& side, const std::string& name, const std::string& identity);
+
 // Describes both sides. Fails if the source is missing, the keys differ, or a write to the target would reach the source.
 CopyResult<CopiedTable> inspect_copied_table(CopyClients& clients, const std::string& name);
 

@@ -10,13 +10,14 @@
 
 namespace stator::cli {
 
-model::Result<Server, Message> choose_copy_server(ServiceOptions options, const AwsSettings& settings, const std::string& flag) {
+model::Result<Server, Message> choose_copy_server(ServiceOptions options, const AwsSettings& settings, const std::string& flag,
+                                                  const std::string& command) {
   if (options.endpoint == "aws") {
     const std::string region = options.region.empty() ? settings.region : options.region;
     if (region.empty() || region.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos)
-      return usage_error("copy: " + flag + " aws needs a region, as in " + flag + "-region eu-west-1");
+      return usage_error(command + ": " + flag + " aws needs a region, as in " + flag + "-region eu-west-1");
     if (settings.source.is_static() && settings.credentials.access_key.empty() && settings.credentials_problem.empty())
-      return usage_error("copy: " + flag + " aws needs credentials: give " + flag + "-profile");
+      return usage_error(command + ": " + flag + " aws needs credentials: give " + flag + "-profile");
     options.endpoint = "https://dynamodb." + region + (region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
   }
   auto server = choose_server(options, settings);
@@ -26,6 +27,13 @@ model::Result<Server, Message> choose_copy_server(ServiceOptions options, const 
     print_error(side + text);
   };
   return server;
+}
+
+model::Result<Server, Message> find_copy_server(const ServiceOptions& options, const std::string& flag,
+                                                const std::string& command) {
+  const auto settings = find_aws_settings(environment_variable, read_text_file, options.profile);
+  if (!settings) return model::Failure(Message{"stator: " + command + ": " + flag + ": " + settings.error(), 1});
+  return choose_copy_server(options, *settings, flag, command);
 }
 
 model::Result<std::string, api::ServiceError> CopyClient::call(std::string_view operation, std::string_view body,

@@ -1,4 +1,5 @@
-// The connections of `stator copy`. They outlast throttling and failovers, and those to a read-only side cannot write.
+// The connections of `stator copy` and `stator diff`. They outlast throttling and failovers, and those to a read-only side cannot
+// write.
 #pragma once
 
 #include <chrono>
@@ -19,11 +20,15 @@ template <typename T = void>
 using CopyResult = model::Result<T, std::string>;
 
 // Resolves the endpoint `aws`, and ignores endpoints in the environment. `flag` is "--from" or "--to". Pure.
-model::Result<Server, Message> choose_copy_server(ServiceOptions options, const AwsSettings& settings, const std::string& flag);
+model::Result<Server, Message> choose_copy_server(ServiceOptions options, const AwsSettings& settings, const std::string& flag,
+                                                  const std::string& command = "copy");
+// The same, with the settings of the environment and the profile.
+model::Result<Server, Message> find_copy_server(const ServiceOptions& options, const std::string& flag,
+                                                const std::string& command);
 
 // Shared by all connections to the source, or to the target.
 struct CopySide {
-  const std::string name;  // "the source" or "the target"
+  const std::string name;  // in messages, such as "the source"
   const Server server;
   const bool writable;
   os::Mutex listing_mutex = {};  // orders the calls of DescribeStream

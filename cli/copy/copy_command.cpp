@@ -3,17 +3,16 @@
 #include "cli/copy/copy_command.h"
 
 #include <fmt/format.h>
-#include <pthread.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <csignal>
 #include <deque>
 #include <set>
 
 #include "cli/copy/copy_display.h"
 #include "cli/copy/copy_guard.h"
 #include "cli/copy/copy_hazards.h"
+#include "cli/copy/copy_watcher.h"
 #include "cli/copy/rewound_target.h"
 #include "cli/copy/stream_follower.h"
 #include "cli/copy/table_comparison.h"
@@ -33,18 +32,6 @@ constexpr std::chrono::milliseconds kCopyIdleRoundPause{25};
 constexpr model::Backoff<> kScanTurns{std::chrono::seconds(1), std::chrono::seconds(30)};
 constexpr std::chrono::minutes kStreamTurnMax{5};
 constexpr std::chrono::seconds kTriggerWarningPause{10};
-
-// SIGUSR1 only wakes the thread that waits for them.
-sigset_t copy_signals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  for (const int one : {SIGINT, SIGTERM, SIGUSR1}) sigaddset(&signals, one);
-  return signals;
-}
-
-uint64_t estimated_items(const TableState& state) {
-  return model::to_number<uint64_t>(state.table["ItemCount"].text).value_or(0);
-}
 
 class CopyRun {
  public:
@@ -75,7 +62,6 @@ class CopyRun {
   CopyResult<> save_start(const CopiedTable& table);
   CopyResult<> scan(const CopiedTable& table);
   CopyResult<> scan_turn(const CopiedTable& table, std::atomic<uint64_t>& copied);
-  void watch(const std::stop_token& finished);
   void print_lags();
 
   const CopyCommand& command_;
@@ -285,12 +271,10 @@ bool CopyRun::verify() {
       continue;
     }
     warn_of_other_definition(table);
-    TableComparison comparison(table, command_, {clients_, readers_, writers_, pacer_, display_});
+    TableComparison comparison(table, command_, {clients_, readers_, writers_, pacer_, display_, cancellation_});
     if (!checked(table.name, comparison.begin())) return false;
     auto& scanned = display_.begin_bar(table.name, 0, 2 * estimated_items(table.source));
-    const auto done = readers_.for_each(command_.parallel, [&](size_t i, CopyClients& clients) {
-      return checked(table.name, comparison.scan(clients, {i, command_.parallel}, scanned));
-    });
+    const auto done = comparison.scan(scanned);
     display_.end_bar();
     if (!done || !checked(table.name, comparison.finish())) return false;
     display_.print(comparison.summary());
@@ -308,29 +292,13 @@ void CopyRun::print_lags() {
   }
 }
 
-void CopyRun::watch(const std::stop_token& finished) {
-  constexpr int kTicksPerSecond = 4;
-  constexpr timespec kTick{0, 1'000'000'000 / kTicksPerSecond};
-  sigset_t signals = copy_signals();
-  for (uint64_t tick = 1; !finished.stop_requested(); ++tick) {
-    if (const int received = sigtimedwait(&signals, nullptr, &kTick); received == SIGINT || received == SIGTERM) {
-      cancellation_.cancel("");
-      // A second one ends the process at once.
-      sigdelset(&signals, received);
-      pthread_sigmask(SIG_SETMASK, &signals, nullptr);
-    }
-    display_.draw_bar();
-    if (tick % kTicksPerSecond == 0 && checked("", state_.save()) && following_) print_lags();
-  }
-}
-
 int CopyRun::run() {
-  std::jthread watcher([this](const std::stop_token& finished) { watch(finished); });
+  std::optional<CopyWatcher> watcher(std::in_place, cancellation_, display_, [this] {
+    if (checked("", state_.save()) && following_) print_lags();
+  });
   const bool completed = inspect() && (!target_.writable || check_hazards()) && (command_.verify ? verify() : copy());
   guard_.release();
-  watcher.request_stop();
-  pthread_kill(watcher.native_handle(), SIGUSR1);
-  watcher.join();
+  watcher.reset();
   const auto saved = state_.save();
   if (const std::string error = cancellation_.error(); !error.empty()) return print_error("copy: " + error);
   if (!saved) return print_error("copy: " + saved.error());
@@ -342,20 +310,13 @@ int CopyRun::run() {
   return 0;
 }
 
-model::Result<Server, Message> find_copy_server(const ServiceOptions& options, const std::string& flag) {
-  const auto settings = find_aws_settings(environment_variable, read_text_file, options.profile);
-  if (!settings) return model::Failure(Message{"stator: copy: " + flag + ": " + settings.error(), 1});
-  return choose_copy_server(options, *settings, flag);
-}
-
 }  // namespace
 
 int run_copy(const CopyCommand& command) {
-  const sigset_t signals = copy_signals();
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // all threads inherit this
-  const auto source = find_copy_server(command.from, "--from");
+  CopyWatcher::block_signals();
+  const auto source = find_copy_server(command.from, "--from", "copy");
   if (!source) return print_message(source.error());
-  const auto target = find_copy_server(command.to, "--to");
+  const auto target = find_copy_server(command.to, "--to", "copy");
   if (!target) return print_message(target.error());
   return CopyRun(command, *source, *target).run();
 }

@@ -9,11 +9,12 @@
 
 namespace stator::cli {
 
-void CopyDisplay::print(const std::string& line) {
+void CopyDisplay::print(const std::string& line) { write(printable(line) + "\n"); }
+
+bool CopyDisplay::write(const std::string& lines) {
   const os::MutexLock lock(mutex_);
   if (bar_) bar_->end();
-  std::puts(printable(line).c_str());
-  std::fflush(stdout);
+  return std::fputs(lines.c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
 }
 
 std::atomic<uint64_t>& CopyDisplay::begin_bar(const std::string& table, uint64_t done, uint64_t total) {

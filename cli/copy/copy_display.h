@@ -1,4 +1,4 @@
-// CopyDisplay: the lines that `stator copy` prints on standard output, and its progress bar. Thread-safe.
+// CopyDisplay: the lines that `stator copy` and `stator diff` print on standard output, and their progress bar. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -14,6 +14,8 @@ namespace stator::cli {
 class CopyDisplay {
  public:
   void print(const std::string& line);
+  // Prints text that is printable already. Returns false if the output cannot be written.
+  bool write(const std::string& lines);
 
   // Returns the counter of items that the bar shows. `total` may be an estimate.
   std::atomic<uint64_t>& begin_bar(const std::string& table, uint64_t done, uint64_t total);

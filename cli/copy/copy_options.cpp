@@ -3,23 +3,22 @@
 #include <algorithm>
 
 #include "cli/copy/copy_command.h"
+#include "cli/copy/copy_flags.h"
 #include "cli/options/output_file.h"
 #include "cli/options/parse_options.h"
 
 namespace stator::cli {
-namespace {
 
-void add_copy_side_options(CLI::App& app, const std::string& flag, const char* heading, ServiceOptions& options) {
+CLI::Option* add_copy_side_options(CLI::App& app, const std::string& flag, const char* heading, ServiceOptions& options) {
   const auto add = [&](const char* suffix, std::string& value, const char* help) {
     return app.add_option(flag + suffix, value, help)->check(refuse_empty_value)->group(heading);
   };
-  add("", options.endpoint, "The server, several nodes separated by commas, or `aws` for DynamoDB")->type_name("URL")->required();
+  CLI::Option* url = add("", options.endpoint, "The server, several nodes separated by commas, or `aws` for DynamoDB");
   add("-profile", options.profile, "Profile in ~/.aws/credentials and ~/.aws/config (AWS_PROFILE)");
   add("-region", options.region, "Region to sign requests for (AWS_REGION)");
   add("-ca-bundle", options.ca_file, "Certificate authorities to trust for https:// (AWS_CA_BUNDLE)");
+  return url->type_name("URL");
 }
-
-}  // namespace
 
 model::Result<CopyCommand, Message> read_copy_command(const std::vector<std::string>& arguments, std::string_view program) {
   CopyCommand command;
@@ -43,10 +42,10 @@ model::Result<CopyCommand, Message> read_copy_command(const std::vector<std::str
   verify->excludes(follow, limit, overwrite, unprotected);
   repair->excludes(follow, limit, overwrite, unprotected);
   limit->excludes(follow);
-  add_copy_side_options(app, "--from", "Source", command.from);
+  add_copy_side_options(app, "--from", "Source", command.from)->required();
   app.add_option("--from-streams-url", command.from.streams_endpoint, "Endpoint of DynamoDB Streams [that of the server]")
       ->group("Source");
-  add_copy_side_options(app, "--to", "Target", command.to);
+  add_copy_side_options(app, "--to", "Target", command.to)->required();
   app.footer(
       "Examples:\n  stator copy Music --from aws --from-region eu-west-1 --to http://localhost:8400 --follow\n"
       "  stator copy Music --from http://localhost:8000 --to http://localhost:8400 --verify");

@@ -4,8 +4,8 @@
 
 #include <ranges>
 
+#include "cli/copy/item_comparison.h"
 #include "cli/copy/stream_follower.h"
-#include "cli/copy/table_comparison.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {

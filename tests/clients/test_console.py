@@ -60,6 +60,16 @@ def test_a_new_server_says_what_to_do_in_each_view(console, own_server):
     expect(console.page.locator("#banners")).to_contain_text("What you see is not current")
 
 
+def test_a_request_shows_its_index_and_its_items(console, own_server):
+    server = own_server(args=["--log-requests", "all"])
+    table = tables.create(server.client())
+    tables.put_many(server.client(), table, [{"pk": {"S": key}} for key in "abc"])
+    raw_http.call(server.port, "Scan", {"TableName": table, "FilterExpression": "attribute_exists(n)"})
+    raw_http.call(server.port, "Scan", {"TableName": table, "IndexName": "by-shop"})
+    console.open(f"http://127.0.0.1:{server.admin_port}", f"requests/{table}")
+    expect(console.card("Slow and failed requests")).to_contain_text(re.compile("index by-shop.*3 read, 0 returned"))
+
+
 def test_failed_requests_of_all_nodes_are_listed(console, own_cluster):
     cluster = own_cluster(args=["--dev"])
     address = f"http://127.0.0.1:{cluster.node(1)['admin_port']}"

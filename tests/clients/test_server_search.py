@@ -25,6 +25,7 @@ stator, own_network = decoys.stator, decoys.own_network  # fixtures
 # Every other argument is the word "sample", which is also a file.
 ARGUMENTS = {
     "backup delete": ["arn:aws:dynamodb:us-east-1:000000000000:table/sample/backup/01700000000000-00000000"],
+    "diff": ["sample", "other"],
     "export": ["sample"],
     "fault add": ["throttle"],
     "import": ["sample", "--table", "sample", "--format", "json"],
@@ -44,6 +45,10 @@ ARGUMENTS = {
     "trigger create": ["sample", "--exec", "true"],
     "trigger update": ["sample", "--exec", "true"],
 }
+
+
+def failure_code(command):
+    return 2 if command[0] == "diff" else 1
 
 
 def commands_that_call_a_server():
@@ -88,7 +93,7 @@ def test_every_command_follows_the_order_of_flags_variables_and_folder(stator, s
         for command in commands:
             for source, flags, variables in cases:
                 calls.clear()
-                told = stator(*command, *flags, code=1, **variables).stderr
+                told = stator(*command, *flags, code=failure_code(command), **variables).stderr
                 if set(calls) != {source} - {None} or (choice in told) != (source is None):
                     wrong.append(f"{command}: expected {source}, and called {set(calls)}: {told}")
     assert len(commands) > 45
@@ -137,7 +142,7 @@ def refusal_of(command, directory):
             if command[:2] == ["stream", "tail"]:  # it tries for ever
                 return next(line for line in process.stdout if "trying http://localhost" not in line)
             told = process.communicate(timeout=120)[0]
-            return told if process.returncode == 1 else f"exit code {process.returncode}"
+            return told if process.returncode == failure_code(command) else f"exit code {process.returncode}"
         finally:
             process.kill()
 
