@@ -15,6 +15,7 @@ set(STATOR_HOT client/sql_output cluster/launch/cluster_endpoint data/import.cpp
                data/export_command data/load_sink data/progress_bar data/restore.cpp data/restore_sink streams/stream_tail
                copy/item_pages copy/item_digests copy/item_comparison)
 list(APPEND STATOR_HOT recovery/reversal recovery/split_writes recovery/undo_plan recovery/undo_writer)
+list(APPEND STATOR_HOT data/plain_json sql/bulk_statement sql/bulk_writer)
 set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAskAgain kAttempts kPortOfAdminUi kPortsTried)
 stator_library(stator_cli EXCLUDE "/cli/main\\.cpp$" HEADERS edge DEPS stator_server)
 target_include_directories(stator_cli PRIVATE ${CMAKE_BINARY_DIR}/generated)

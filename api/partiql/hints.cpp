@@ -140,7 +140,8 @@ std::string outcome_hint(std::string_view statement, const Statement& parsed, co
   const bool lacks_key = error_message.find("all key attributes") != std::string_view::npos ||
                          error_message.starts_with("Key attribute should be present");
   if (is_invalid && lacks_key && parsed.writes() && !keys.empty())
-    return "a statement writes one item, and has to give its whole key: " + model::joined(keys, " and ");
+    return "a statement writes one item, and has to give its whole key: " + model::joined(keys, " and ") +
+           (parsed.kind == StatementKind::kInsert ? "" : "; `stator sql --all` changes every item that matches");
   for (size_t at = 0; error_type.empty() && at < tokens.size(); ++at) {
     if (tokens.is_one_of(at, "IS") && tokens.is_one_of(at + 1, "NULL"))
       return "IS NULL finds stored nulls; IS MISSING finds items without the attribute";

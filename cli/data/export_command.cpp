@@ -1,4 +1,4 @@
-// Items are copied from the pages of a consistent Scan without being decoded.
+// Items are copied from the pages of a consistent Scan without being decoded, unless they become plain JSON.
 #include "cli/data/export_command.h"
 
 #include <cstdio>
@@ -8,6 +8,8 @@
 #include "api/json_fields.h"
 #include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
+#include "cli/data/page_items.h"
+#include "cli/data/plain_json.h"
 #include "cli/data/table_command.h"
 #include "cli/options/output_file.h"
 #include "client/pager.h"
@@ -24,17 +26,34 @@ OutputOptions export_file_options(const ExportCommand& command) {
   return {OutputFormat::kJson, os::kUsualFileMode, command.force};
 }
 
-ExportedCount export_items(ServiceClient& client, const std::string& table, OutputFile& file) {
+ExportedCount append_exported_lines(const api::json::Value& page, bool plain_json, std::string& lines) {
+  if (!plain_json) {
+    const auto items = api::json::objects_field(page, "Items");
+    for (const api::json::Value& item : items)
+      lines.append(R"({"Item":)").append(printable_json(simdjson::minify(item))).append("}\n");
+    return items.size();
+  }
+  const auto items = read_page_items(page);
+  if (!items) return model::Failure(items.error());
+  for (const model::Item& item : *items) {
+    std::string line;
+    api::json::Writer out(line);
+    write_plain_json(item, out);
+    lines.append(printable_json(line)).push_back('\n');
+  }
+  return items->size();
+}
+
+ExportedCount export_items(ServiceClient& client, const ExportCommand& command, OutputFile& file) {
   uint64_t count = 0;
   for (Pager pager(client, "Scan"); !pager.done();) {
-    const auto page = pager.next(consistent_read_of(table));
-    if (!page) return model::Failure(table_error_text(table, page.error()));
+    const auto page = pager.next(consistent_read_of(command.table));
+    if (!page) return model::Failure(table_error_text(command.table, page.error()));
     std::string lines;
-    for (const api::json::Value& item : api::json::objects_field(*page, "Items")) {
-      lines.append(R"({"Item":)").append(printable_json(simdjson::minify(item))).append("}\n");
-      ++count;
-    }
-    if (pager.done() && count == 0)
+    const ExportedCount added = append_exported_lines(*page, command.plain_json, lines);
+    if (!added) return model::Failure(added.error());
+    count += *added;
+    if (pager.done() && count == 0 && !command.plain_json)
       lines = "[]\n";  // import refuses an empty input, which is what a failed command leaves in a pipe
     if (const auto written = file.write(lines); !written) return model::Failure(written.error());
   }
@@ -86,7 +105,7 @@ ExportedCount export_to_folder(ServiceClient& client, const ExportCommand& comma
   if (error) return model::Failure(command.file + " cannot be written: " + error.message());
   auto file = open_output_file(stem + ".jsonl", options);
   if (!file) return model::Failure(file.error());
-  ExportedCount count = export_items(client, command.table, *file);
+  ExportedCount count = export_items(client, command, *file);
   if (!count) return count;
   const auto written = write_output_file(definition, exported_definition(description->json, *state), options);
   return written ? count : model::Failure(written.error());
@@ -143,7 +162,7 @@ int run_export(const ExportCommand& command) {
   }
   auto file = open_output_file(command.file, export_file_options(command));
   if (!file) return print_error("export: " + file.error());
-  const ExportedCount count = export_items(client, command.table, *file);
+  const ExportedCount count = export_items(client, command, *file);
   return count && file->is_standard_output() ? 0 : report_export(command, count);
 }
 

@@ -1,4 +1,5 @@
 // `stator export TABLE [FILE]`: writes all items as DynamoDB JSON, one on each line, which `stator import` reads back exactly.
+// With --plain-json, the items have no type names.
 #pragma once
 
 #include <string>
@@ -17,6 +18,7 @@ inline constexpr char kExportedDefinitionExtension[] = ".table.json";
 struct ExportCommand {
   std::string table;  // empty: all tables, into the folder `file`
   std::string file = "-";
+  bool plain_json = false;
   bool force = false;
   bool json = false;
   ServiceOptions service;

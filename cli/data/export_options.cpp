@@ -18,6 +18,7 @@ model::Result<ExportCommand, Message> read_export_command(const std::vector<std:
       app.add_option("file", command.file, "A new file, or FOLDER/ for the definition too [standard output]")
           ->check(refuse_empty_value);
   app.add_option("-t,--table", table_flag, "The table, in place of the argument")->check(refuse_empty_value);
+  app.add_flag("--plain-json", command.plain_json, "Write JSON without type names, for tools such as DuckDB and pandas");
   app.add_flag("--force", command.force, "Replace files that exist");
   add_output_option(app, command.json)->description("Format of the summary, which is printed if FILE is given [text]");
   add_service_options(app, command.service);

@@ -10,6 +10,7 @@
 
 #include "cli/client/terminal_width.h"
 #include "cli/cluster/remote/server_search.h"
+#include "cli/sql/bulk_statement.h"
 #include "cli/sql/sql_prompt.h"
 #include "cli/sql/sql_script.h"
 #include "cli/sql/sql_session.h"
@@ -78,6 +79,7 @@ int run_sql(const SqlCommand& command, const Environment& environment) {
   if (std::setlocale(LC_CTYPE, "") == nullptr || MB_CUR_MAX == 1) std::setlocale(LC_CTYPE, "C.UTF-8");
   const auto server = find_server(command, environment);
   if (!server) return print_message(server.error());
+  if (command.all) return run_bulk_statement(command, *server);
   ServiceClient client(*server, Retries::kRejected);
   const bool prompts = !command.statement && !command.file && isatty(STDIN_FILENO) != 0;
   SqlSession session(client,

@@ -17,12 +17,17 @@ enum class SqlOutput : uint8_t {
   kTable,
   kCsv,
   kJson,  // an item a line, as the API writes it
+  kPlainJson,
 };
 
 struct SqlCommand : ServiceOptions {
   SqlOutput output = SqlOutput::kTable;
   std::optional<std::string> statement;  // else those of `file`, or of standard input
   std::optional<std::string> file;
+  bool all = false;  // if so, there is a `statement`. The fields below are only for this
+  bool dry_run = false;
+  uint64_t rate = 0;  // items written per second; 0 means no limit
+  std::string state_file = "stator-sql.json";
 };
 
 // `arguments` after the word `sql`. `program`: what a user writes to run this binary, for help.

@@ -13,6 +13,7 @@
 #include "api/partiql/parser.h"
 #include "cli/client/sql_output.h"
 #include "cli/client/table_summary.h"
+#include "cli/data/plain_json.h"
 #include "cli/sql/shell_statements.h"
 #include "client/pager.h"
 #include "client/table_description.h"
@@ -45,6 +46,8 @@ std::string text_member(const json::Value& object, std::string_view name) {
   if (!value) return {};
   return value->is_string() ? std::string(json::text_of(*value)) : std::string(simdjson::minify(*value));
 }
+
+bool is_json_output(SqlOutput output) { return output == SqlOutput::kJson || output == SqlOutput::kPlainJson; }
 
 void write(const std::string& text) { std::fwrite(text.data(), 1, text.size(), stdout); }
 
@@ -134,7 +137,7 @@ bool SqlSession::run(const std::string& statement) {
   if (running_.parsed) {
     for (const partiql::SelectedPath& path : running_.parsed->paths) running_.first.push_back(path.name);
     running_.unseen = {running_.first.begin(), running_.first.end()};
-    if (running_.first.empty() && options_.output != SqlOutput::kJson) running_.first = key_names(running_.parsed->table);
+    if (running_.first.empty() && !is_json_output(options_.output)) running_.first = key_names(running_.parsed->table);
   }
   const auto started = std::chrono::steady_clock::now();
   const bool succeeded = options_.output == SqlOutput::kCsv ? print_all_as_csv() : print_pages();
@@ -284,7 +287,12 @@ bool SqlSession::print(const std::vector<model::Item>& items) {
   } else {
     std::string out;
     for (const model::Item& item : items) {
-      json::Writer(out).item(item);
+      json::Writer writer(out);
+      if (options_.output == SqlOutput::kPlainJson) {
+        write_plain_json(item, writer);
+      } else {
+        writer.item(item);
+      }
       out.push_back('\n');
     }
     write(options_.width() != 0 ? for_terminal(out) : out);
@@ -445,7 +453,7 @@ bool SqlSession::show_table(const std::string& name) {
   json::Parser parser;
   const auto read = parser.parse(table->description);
   if (!read) return fail({"", "the description cannot be read"});
-  if (options_.output == SqlOutput::kJson) return write(printable_json(table->description) + "\n"), true;
+  if (is_json_output(options_.output)) return write(printable_json(table->description) + "\n"), true;
   std::vector<std::vector<std::string>> rows = {{"keys", names_of(table->keys)}};
   for (const auto& [index, keys] : table->indexes) rows.push_back({"index " + printable(index), names_of(keys)});
   const auto billing = json::member(*read, "BillingModeSummary");
