@@ -211,10 +211,10 @@ BulkResult<BulkPlan> plan_bulk_statement(const partiql::Statement& statement, co
     plan.where = partiql::condition(statement.where);
     reads = bulk_queries(*statement.where, plan.keys);
   }
-  plan.read_operation = reads.empty() ? "Scan" : "Query";
+  plan.scans = reads.empty();
   if (reads.empty()) reads.emplace_back();
   for (const partiql::KeyedRead& read : reads) plan.reads.push_back(bulk_read_request(plan, read));
-  plan.write_operation = statement.update ? "UpdateItem" : "DeleteItem";
+  plan.deletes = !statement.update;
   plan.write = bulk_write_request(statement, plan.keys.front());
   plan.is_repeatable = !statement.update || is_repeatable_update(*statement.update);
   return plan;

@@ -22,11 +22,11 @@ struct BulkPlan {
   std::string table;
   std::vector<std::string> keys;  // the partition key is first
   std::optional<expressions::Condition> where;
-  std::string read_operation;      // Scan, or Query if the WHERE gives the partition key
+  bool scans = true;               // false if the WHERE gives the partition key, so that the reads are Queries
   std::vector<std::string> reads;  // return each item at most once, with the attributes of its key and of `where`
-  std::string write_operation;     // UpdateItem or DeleteItem
-  std::string write;               // lacks only the key. Its condition is that the item exists and meets `where`
-  bool is_repeatable = true;       // a second write leaves an item as the first did
+  bool deletes = false;
+  std::string write;          // lacks only the key. Its condition is that the item exists and meets `where`
+  bool is_repeatable = true;  // a second write leaves an item as the first did
 
   // Returns the key as JSON, or nothing if the item does not match.
   std::optional<std::string> key_if_matching(const model::Item& item) const;

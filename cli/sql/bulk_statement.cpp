@@ -70,7 +70,7 @@ class BulkRun {
                          state_.path());
     }
     if (progress_.read != 0) print_error("sql: resuming from " + state_.path());
-    work_and_watch(plan_.read_operation == "Scan" ? described_item_count(table) : 0);
+    work_and_watch(plan_.scans ? described_item_count(table) : 0);
     return command_.dry_run ? end_dry_run() : end();
   }
 
@@ -112,7 +112,7 @@ class BulkRun {
   }
 
   BulkResult<> read_page() {
-    Pager pager(reader_, plan_.read_operation, progress_.after);
+    Pager pager(reader_, plan_.scans ? "Scan" : "Query", progress_.after);
     const auto page = pager.next(plan_.reads[progress_.reads_done]);
     if (!page) return model::Failure(table_error_text(plan_.table, page.error()));
     const auto items = read_page_items(*page);
@@ -184,7 +184,7 @@ class BulkRun {
     print_json(json);
   }
 
-  std::string verb() const { return plan_.write_operation == "DeleteItem" ? "deleted" : "updated"; }
+  std::string verb() const { return plan_.deletes ? "deleted" : "updated"; }
   std::string cause_of_stop() const { return cancellation_.error().empty() ? "interrupted" : cancellation_.error(); }
 
   const SqlCommand& command_;

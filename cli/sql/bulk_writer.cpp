@@ -61,7 +61,7 @@ BulkResult<> BulkWriter::write_item(ServiceClient& client, BulkState& state, siz
   RetryPolicy retries(Retries::kBulk, cancellation_.token());
   for (uint64_t changed_before = changed_;;) {
     if (auto marked = state.mark(index, BulkOutcome::kSent); !marked) return marked;
-    const auto response = client.call(plan_.write_operation, request);
+    const auto response = client.call(plan_.deletes ? "DeleteItem" : "UpdateItem", request);
     if (response) {
       ++changed_;
       return state.mark(index, BulkOutcome::kChanged);
