@@ -3,6 +3,7 @@
 
 #include "api/imports/node.h"
 #include "api/json.h"
+#include "model/text.h"
 
 namespace stator::client {
 namespace {
@@ -78,6 +79,8 @@ TableDescription read_table_description(const std::string& answer) {
   }
   description.latest_stream = described(table, "LatestStreamArn").text;
   description.stream_enabled = described(described(table, "StreamSpecification"), "StreamEnabled").boolean;
+  description.stream_view = described(described(table, "StreamSpecification"), "StreamViewType").text;
+  description.item_count = model::to_number<uint64_t>(described(table, "ItemCount").text).value_or(0);
   description.strong = described(table, "MultiRegionConsistency").text == "STRONG";
   for (const imports::Node& replica : described(table, "Replicas").elements)
     description.replicas.push_back(described(replica, "RegionName").text);

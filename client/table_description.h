@@ -1,6 +1,7 @@
 // DescribeTable as a typed call, for commands, --init and consumers. The calls block.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
@@ -27,6 +28,8 @@ struct TableDescription {
   std::string identity = {};
   std::string wait_reason = {};  // of its restore or of the build of an index; empty if neither waits
   bool stream_enabled = false;
+  std::string stream_view = {};  // its StreamViewType
+  uint64_t item_count = 0;       // an estimate
 };
 using DescribedTable = model::Result<TableDescription, ServiceError>;
 

@@ -140,9 +140,10 @@ Delivery run(const Recipient& recipient, const std::string& event,
 }
 
 model::Result<net::HttpReply, std::string> call_webhook(const Recipient& recipient, const net::HttpEndpoint& webhook,
-                                                        const std::string& event, const std::stop_token& abort) {
+                                                        const std::string& event, const std::stop_token& abort,
+                                                        net::HttpClient::Headers headers) {
   if (recipient.post) return recipient.post(webhook, event, recipient.timeout, abort);
-  const net::HttpClient::Headers headers{{"content-type", "application/json"}, {"user-agent", "stator"}};
+  headers.insert(headers.end(), {{"content-type", "application/json"}, {"user-agent", "stator"}});
   return net::post_on_kept_connection({webhook, {}, kSaidBytesMax}, headers, event, {recipient.timeout}, abort);
 }
 
@@ -161,9 +162,9 @@ std::string without_address(std::string problem, const net::HttpEndpoint& webhoo
 }  // namespace
 
 Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook, const std::string& event,
-                    const std::stop_token& abort) {
+                    const std::stop_token& abort, const net::HttpClient::Headers& headers) {
   Delivery delivery;
-  auto reply = call_webhook(recipient, webhook, event, abort);
+  auto reply = call_webhook(recipient, webhook, event, abort, headers);
   if (!reply) {
     delivery.problem = without_address(std::move(reply.error()), webhook);
     return delivery;
@@ -179,7 +180,7 @@ Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook
 Delivery deliver(const Recipient& recipient, const std::string& event,
                  const std::vector<std::pair<std::string, std::string>>& variables, const std::stop_token& abort) {
   if (recipient.kinesis) return put_records(*recipient.kinesis, event, abort);
-  if (recipient.command.empty()) return post_event(recipient, recipient.webhook, event, abort);
+  if (recipient.command.empty()) return post_event(recipient, recipient.webhook, event, abort, recipient.headers);
   return run(recipient, event, variables, abort);
 }
 

@@ -28,6 +28,6 @@ Delivery deliver(const Recipient& recipient, const std::string& event,
                  const std::vector<std::pair<std::string, std::string>>& variables, const std::stop_token& abort = {});
 // By POST alone, with the recipient's timeout.
 Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook, const std::string& event,
-                    const std::stop_token& abort = {});
+                    const std::stop_token& abort = {}, const net::HttpClient::Headers& headers = {});
 
 }  // namespace stator::consumers

@@ -15,6 +15,7 @@
 #include "consumers/group_table.h"
 #include "consumers/kinesis_group.h"
 #include "consumers/shard_waits.h"
+#include "consumers/snapshot_position.h"
 #include "os/wall_clock.h"
 
 namespace stator::consumers {
@@ -102,6 +103,16 @@ void compare(ClusterApi& client, const GroupRecord& group, const std::vector<Lis
   }
 }
 
+// The remaining items count as records that are behind, so whoever waits for the group to catch up waits for them too.
+void measure_snapshot(const GroupRecord& group, uint64_t table_items, GroupHealth& health) {
+  const ShardLease* lease = group.rows.snapshot();
+  const uint64_t delivered = lease == nullptr ? 0 : SnapshotPosition::parse(lease->iterator).items;
+  health.snapshot = {delivered, table_items, !group.rows.awaits_snapshot()};
+  if (health.snapshot->finished) return;
+  health.behind += std::max(table_items, delivered + 1) - delivered;
+  health.lag_seconds = std::max(health.lag_seconds, os::system_clock_seconds() - group.start.time);
+}
+
 // A Kinesis destination may read streams that no client sees: its leases name them.
 std::vector<ListedShard> leased_streams(ClusterApi& client, const GroupRecord& group, GroupHealth& health) {
   std::set<std::string> streams;
@@ -140,6 +151,7 @@ GroupHealth measure_group(ClusterApi& client, const GroupRecord& group, std::vec
   }
   const client::DescribedTable table = client::describe_table(client, health.table);
   health.misses_writes = table.ok() && !table->stream_enabled && table->status != "CREATING" && table->status != "DELETING";
+  if (group.rows.from_snapshot) measure_snapshot(group, table.ok() ? table->item_count : 0, health);
   const auto latest = latest_stream(table, health.table);
   std::string first = group.start.stream;
   if (first.empty() && group.rewound_at != 0) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,12 @@
 #include "consumers/group_table.h"
 
 namespace stator::consumers {
+
+struct SnapshotHealth {
+  uint64_t delivered = 0;    // items
+  uint64_t table_items = 0;  // as DescribeTable estimates them
+  bool finished = false;
+};
 
 struct GroupHealth {
   std::string table;
@@ -29,6 +36,8 @@ struct GroupHealth {
   std::string waits_for;       // see group_wait()
   // How long an attempt to deliver may take. The rows say so only during one, so the caller should set it if it can.
   double timeout_seconds = 60;
+  bool paused = false;                                    // a trigger, by PauseTrigger; the rows do not say so either
+  std::optional<SnapshotHealth> snapshot = std::nullopt;  // nothing: it did not begin with one
 };
 
 // Those of a table, or all where that is empty, in order of name. Nothing is written.

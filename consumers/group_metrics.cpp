@@ -110,6 +110,7 @@ std::optional<GroupFailure> failure_of_group(const GroupHealth& group, double no
   constexpr double kBetweenAttemptsSeconds = 60;  // twice that pause
   constexpr double kStuckSeconds = 5;
   const std::string waiting = "its oldest record has waited for " + std::to_string(std::lround(group.lag_seconds)) + " s";
+  if (group.paused) return std::nullopt;  // on purpose; the alert for its lag remains
   if (group.members == 0 && group_kind(group.group) == "group") return failure_without_members(group, waiting);
   if (group.misses_writes) {
     return GroupFailure{"the table has no stream, so it misses all writes",

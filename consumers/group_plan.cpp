@@ -69,6 +69,11 @@ std::set<std::string> surely_expired(const std::set<std::string>& expired, const
   return {expired.begin(), expired.lower_bound(std::string(newest))};
 }
 
+void keep_only_snapshot(const GroupRows& rows, std::vector<ShardLease>& free) {
+  std::erase_if(free, [](const ShardLease& lease) { return !lease.is_snapshot(); });
+  if (rows.snapshot() == nullptr) free.push_back({std::string(ShardLease::kSnapshot), {}, {}, 0, {}});
+}
+
 // `held` has the shards of each living member.
 void take_share(const std::string& self, const std::map<std::string, std::vector<std::string>>& held,
                 std::vector<ShardLease> free, GroupSteps& steps) {
@@ -246,6 +251,7 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
   steps.first_stream = first_unfinished_stream(known, listed);
   std::set<std::string> there, awaited;  // the second: parents of shards that have no lease yet
   std::string first;  // of the listed streams that are not read to their end; their ARNs end with the time of their beginning
+  if (rows.from_snapshot) there.emplace(ShardLease::kSnapshot);
   for (const ListedShard& shard : listed) {
     there.insert(shard.id);
     if (!known.contains(shard.id)) awaited.insert(shard.parent);
@@ -281,6 +287,7 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
     });
     if (parent_done && older_done && shard.stream == first) free.push_back({shard.id, shard.stream, {}, 0, {}});
   }
+  if (rows.awaits_snapshot()) keep_only_snapshot(rows, free);
 
   // Its last event could otherwise arrive among the repeated ones, out of order.
   steps.outdated_member = std::ranges::any_of(rows.members, [&](const GroupMember& member) {

@@ -23,6 +23,7 @@ struct GroupMember {
   std::string generation = {};  // the one whose shards it may be reading (group_table.h)
   bool limited = false;         // it has a ConsumerOptions::max_concurrency
   bool idle = false;            // not stored: its node reports that it is alive (idle_members.h)
+  bool knows_snapshots = true;  // false: it is of 0.2.0, and would read the stream beside one
 };
 
 // The end of the id of a member that a node runs. `process` is random, and changes when the node restarts.
@@ -44,6 +45,9 @@ struct ShardLease {
   uint64_t waited_seconds = 0;
   static constexpr std::string_view kOver = "over";
   bool over() const { return place == kOver; }
+  // A snapshot has a lease too. It has no stream, and its `iterator` is a SnapshotPosition.
+  static constexpr std::string_view kSnapshot = "snapshot";
+  bool is_snapshot() const { return shard == kSnapshot; }
 };
 
 struct GroupRows {
@@ -52,6 +56,14 @@ struct GroupRows {
   std::set<std::string> awaited = {};            // labels of streams that the group has not read to their end
   std::string generation = {};                   // of the leases and the awaited streams
   std::vector<ShardLease> outdated_leases = {};  // of earlier generations
+  bool from_snapshot = false;                    // as in the generation's GroupStart
+  // Null until a member has taken the snapshot.
+  const ShardLease* snapshot() const {
+    const auto found = std::ranges::find_if(leases, &ShardLease::is_snapshot);
+    return found == leases.end() ? nullptr : &*found;
+  }
+  // Meanwhile no shard is read.
+  bool awaits_snapshot() const { return from_snapshot && (snapshot() == nullptr || !snapshot()->over()); }
   bool has_member(const std::string& id) const { return std::ranges::contains(members, id, &GroupMember::id); }
 };
 
@@ -62,6 +74,7 @@ struct GroupStart {
   std::string stream;  // the label of the oldest stream that it has not finished
   // The label up to which each stream has had a lease or has been awaited. Empty: members of an earlier version wrote the rows.
   std::string noted = {};
+  bool from_snapshot = false;  // the snapshot gives each shard its position, so `time` only says when it was asked for
   static constexpr std::string_view kNoneNoted = "0";  // sorts before all labels
 };
 

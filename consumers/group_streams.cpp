@@ -132,7 +132,7 @@ model::Result<GroupStart, ServiceError> rewound_start(ClusterApi& client, const 
   const double owed_since = time > 0 ? time : group.rewound_at;
   const std::string owed = stream_at(owed_since);
   if (expired != nullptr) *expired = gone.contains(owed);
-  return GroupStart{time, owed_since, gone.contains(owed) ? owed : stream_at(time), owed};
+  return GroupStart{time, owed_since, gone.contains(owed) ? owed : stream_at(time), owed, group.start.from_snapshot};
 }
 
 model::Result<std::vector<ListedShard>, ServiceError> list_shards_of(ClusterApi& client, const std::string& stream_arn) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <ranges>
 
 #include "api/json.h"
 #include "api/json_fields.h"
@@ -73,7 +74,7 @@ bool add_start_row(const Value& item, GroupRecord& group, GroupStart& start) {
   if (has("noted") && noted.empty()) return false;
   if (!time || (has("created") && created == 0) || (has("stream") && stream.empty())) return false;
   group.has_start = true;
-  start = {*time, stream.empty() ? 0 : created, stream, noted};
+  start = {*time, stream.empty() ? 0 : created, stream, noted, row_count(item, "fromSnapshot") == 1U};
   group.counts = {row_count(item, "failures").value_or(0), row_count(item, "givenUp").value_or(0),
                   row_count(item, "gaps").value_or(0)};
   group.problem = attribute(item, "problem", "S");
@@ -87,7 +88,7 @@ bool add_shard_row(const std::string& row, const Value& item, GroupRows& rows) {
   if (lease.epoch == 0) return false;
   if (api::json::member(item, "busy"))
     lease.busy_seconds = std::clamp<uint64_t>(row_count(item, "busy").value_or(0), 1, kBusySecondsMax);
-  if (!lease.over() && !api::parse_sequence_number(lease.place)) lease.place.clear();
+  if (!lease.over() && !lease.is_snapshot() && !api::parse_sequence_number(lease.place)) lease.place.clear();
   // Members of earlier versions move the place without the iterator.
   if (const std::string resume = attribute(item, "resume", "S"); resume.starts_with(lease.place + " "))
     lease.iterator = resume.substr(lease.place.size() + 1);
@@ -114,7 +115,7 @@ bool add_generation_row(const Value& item, GroupRecord& group) {
   group.rewound_at = deleted ? 0 : rewound_at;
   group.unfinished = attribute(item, "unfinished", "S");
   group.after_deletion = deleted;
-  group.start = {time.value_or(0), created, stream, attribute(item, "noted", "S")};
+  group.start = {time.value_or(0), created, stream, attribute(item, "noted", "S"), row_count(item, "fromSnapshot") == 1U};
   return true;
 }
 
@@ -138,7 +139,8 @@ class RowCollector {
       usable = beat.has_value();
       if (beat) group_.rows.members.push_back({row.substr(kMemberPrefix.size()), *beat, attribute(item, "generation", "S")});
       if (beat) group_.rows.members.back().limited = row_count(item, "limits") == 1U;
-    } else if (name.starts_with(kShardPrefix)) {
+      if (beat) group_.rows.members.back().knows_snapshots = row_count(item, "snapshots") == 1U;
+    } else if (name.starts_with(kShardPrefix) || name == ShardLease::kSnapshot) {
       usable = add_shard_row(name, item, generations_[generation]);
     } else if (name.starts_with(kAwaitedPrefix)) {
       generations_[generation].awaited.insert(name.substr(kAwaitedPrefix.size()));
@@ -158,6 +160,7 @@ class RowCollector {
     }
     if (group_.rows.generation.empty()) group_.start = first_start_;
     if (!group_.has_start) group_.start.created = 0;
+    group_.rows.from_snapshot = group_.start.from_snapshot;
     group_.first_created = first_start_.created;
     for (auto& [generation, rows] : generations_) {
       for (ShardLease& lease : rows.leases) lease.generation = generation;
@@ -196,9 +199,9 @@ std::string query_of(const std::string& group) {
 }
 
 std::string beat_update(const GroupMember& member) {
-  return R"(,"UpdateExpression":"SET beat = :b, generation = :g, limits = :l","ExpressionAttributeValues":{":b":)" +
+  return R"(,"UpdateExpression":"SET beat = :b, generation = :g, limits = :l, snapshots = :s","ExpressionAttributeValues":{":b":)" +
          number_value(member.beat) + R"(,":g":)" + text_value(member.generation) + R"(,":l":)" + number_value(member.limited) +
-         "}";
+         R"(,":s":{"N":"1"}})";
 }
 
 // The values :p and :r of an update that stores the lease's position.
@@ -309,6 +312,8 @@ GroupTable::Done GroupTable::start(const GroupStart& start) {
   std::string update = "SET #t = if_not_exists(#t, :t), #c = if_not_exists(#c, :c), #s = if_not_exists(#s, :s)";
   std::string values = R"(":t":)" + time_value(start.time) + R"(,":c":)" + time_value(start.created);
   values.append(R"(,":s":)").append(text_value(start.stream));
+  update.append(", fromSnapshot = if_not_exists(fromSnapshot, :f)");
+  values.append(R"(,":f":)").append(number_value(start.from_snapshot));
   if (!start.noted.empty()) {
     update.append(", noted = if_not_exists(noted, :n)");
     values.append(R"(,":n":)").append(text_value(start.noted));
@@ -340,8 +345,9 @@ std::string GroupTable::new_generation(const std::string& attributes, std::strin
 }
 
 // The caller has looked for unread records in the generation that was read last, so no other one may be replaced.
-model::Result<bool, ServiceError> GroupTable::rewind(const GroupRecord& seen, double time, double now) {
+model::Result<bool, ServiceError> GroupTable::rewind(const GroupRecord& seen, double time, double now, bool from_snapshot) {
   std::string attributes = R"("time":)" + time_value(time) + R"(,"rewoundAt":)" + time_value(now);
+  if (from_snapshot) attributes += R"(,"fromSnapshot":{"N":"1"})";
   if (const std::string label = oldest_unfinished(seen); !label.empty()) attributes += R"(,"unfinished":)" + text_value(label);
   std::string condition = R"~(,"ConditionExpression":"attribute_not_exists(rewoundAt) AND attribute_not_exists(created)")~";
   if (!generation_.empty())
@@ -438,7 +444,8 @@ model::Result<bool, ServiceError> GroupTable::forget(const ShardLease& seen, con
 }
 
 GroupTable::Done GroupTable::restore(ShardLease lease) {
-  if (lease.over() && !lease.iterator.empty()) lease.place.clear();  // the shard may be open in a data folder that was put back
+  // The shard may be open in a data folder that was put back.
+  if (lease.over() && !lease.iterator.empty() && !lease.is_snapshot()) lease.place.clear();
   std::string body = keyed(lease);
   body.append(R"(,"UpdateExpression":"SET #s = :s, epoch = :e, place = :p, resume = :r",)");
   body.append(R"~("ConditionExpression":"attribute_not_exists(epoch)",)~");
@@ -446,6 +453,24 @@ GroupTable::Done GroupTable::restore(ShardLease lease) {
       .append(text_value(lease.stream));
   body.append(R"(,":e":)").append(number_value(lease.epoch + 1)).append(position_values(lease));
   return change_if_possible("UpdateItem", body.append("}}"));
+}
+
+// A late write of an earlier attempt could put a shard's position before a child's, and the records in between would be skipped.
+GroupTable::Done GroupTable::set_positions(const ShardLease& snapshot, const std::vector<ShardLease>& leases) {
+  constexpr size_t kLeasesPerTransaction = 99;
+  for (const auto& some : std::views::chunk(leases, kLeasesPerTransaction)) {
+    std::string body = R"({"TransactItems":[{"ConditionCheck":)" + keyed(snapshot);
+    body.append(R"(,"ConditionExpression":"epoch = :e AND endMark = :m","ExpressionAttributeValues":{":e":)");
+    body.append(number_value(snapshot.epoch)).append(end_mark_value(snapshot)).append("}}}");
+    for (const ShardLease& lease : some) {
+      body.append(R"(,{"Update":)").append(keyed(row_in(snapshot.generation, lease.shard)));
+      body.append(R"(,"UpdateExpression":"SET #s = :s, place = :p, resume = :r ADD epoch :one REMOVE #o, busy",)");
+      body.append(R"("ExpressionAttributeNames":{"#s":"stream","#o":"owner"},"ExpressionAttributeValues":{":one":{"N":"1"},)");
+      body.append(R"(":s":)").append(text_value(lease.stream)).append(position_values(lease)).append("}}}");
+    }
+    if (auto stored = call("TransactWriteItems", body.append("]}")); !stored.ok()) return stored;
+  }
+  return {};
 }
 
 GroupTable::Done GroupTable::await_stream(const std::string& label) {

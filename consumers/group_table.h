@@ -1,9 +1,11 @@
 // GroupTable: the rows of a consumer group, in an ordinary table of the cluster that it reads from (kGroupsTable), so that they
 // are as safe as the data. A key of the table is {TABLE/GROUP, row}:
 //
-//   start             time, created, stream, noted: see GroupStart. What went wrong: failures, givenUp, gaps, problem, problemAt
-//   member/ID         beat, generation, limits: see GroupMember
+//   start             time, created, stream, noted, fromSnapshot: see GroupStart. What went wrong: failures, givenUp, gaps,
+//                     problem, problemAt
+//   member/ID         beat, generation, limits, snapshots: see GroupMember
 //   shardId-...       stream, owner, epoch, busy, place, resume ("PLACE ITERATOR"), and waited ("EPOCH SECONDS"): see ShardLease
+//   snapshot          the same, for the group's snapshot
 //   stream/LABEL      no attributes: see GroupRows::awaited
 //   generation        id, and either rewoundAt, time and unfinished, or deletedAt. Members add the rest of GroupStart
 //   g/ID/ROW          the rows of shards and streams in that generation
@@ -75,7 +77,7 @@ class GroupTable {
 
   // Has the group read again from `time`, in seconds since 1970; 0: from the oldest record. `seen` is the last read(). false: it
   // has no start, because it has been deleted meanwhile.
-  model::Result<bool, ServiceError> rewind(const GroupRecord& seen, double time, double now);
+  model::Result<bool, ServiceError> rewind(const GroupRecord& seen, double time, double now, bool from_snapshot = false);
   // Deletes the group in one step, so that its members end, and then removes its rows.
   Done retire();
 
@@ -96,6 +98,8 @@ class GroupTable {
   model::Result<bool, ServiceError> forget(const ShardLease& seen, const std::string& gap = {});
   // Writes a deleted lease back, without an owner, unless the shard has a new one. Its end has to be read again.
   Done restore(ShardLease lease);
+  // Replaces the positions of these shards, as long as `snapshot` has its epoch and its end_mark.
+  Done set_positions(const ShardLease& snapshot, const std::vector<ShardLease>& leases);
 
   Done await_stream(const std::string& label);
   // false: somebody else was first.

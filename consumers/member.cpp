@@ -50,6 +50,14 @@ bool reads_all_open_shards(const GroupRows& rows, const std::vector<ListedShard>
   return std::ranges::any_of(listed, is_open) && std::ranges::all_of(listed, is_covered);
 }
 
+// A snapshot is described as a shard of the newest stream.
+std::optional<ListedShard> shard_of_lease(const ShardLease& lease, const std::vector<ListedShard>& listed) {
+  if (lease.is_snapshot() && !listed.empty())
+    return ListedShard{lease.shard, {}, listed.front().stream, {}, listed.front().partition_key};
+  const auto found = std::ranges::find(listed, lease.shard, &ListedShard::id);
+  return found == listed.end() ? std::nullopt : std::optional(*found);
+}
+
 // Changes when anything happens in the group but a beat.
 std::string contents_of(const GroupRecord& group) {
   std::ostringstream text;
@@ -133,6 +141,7 @@ model::Result<GroupRecord, ServiceError> Member::load() {
       auto first = first_stream(group->rows);
       if (!first.ok()) return model::Failure(std::move(first.error()));
       created_group_ = !group->has_start;
+      start_.from_snapshot = options_.from_snapshot && created_group_ && group->rows.leases.empty();
       // A trigger is created on a stream that is on. That stream is owed even if it expired before any member ran.
       if (options_.created_micros != 0 && !services_.streams && group->rows.leases.empty()) awaited_.insert(*first);
       // All streams that a Kinesis destination is given are its own.
@@ -208,8 +217,8 @@ model::Result<void, std::string> Member::begin() {
 
 // Only the listing says which stream a shard is of: a row that a client wrote must not lead to another table's.
 void Member::run(const ShardLease& lease, const std::vector<ListedShard>& listed) {
-  const auto found = std::ranges::find(listed, lease.shard, &ListedShard::id);
-  if (found == listed.end()) return (void)table_.give(lease);
+  const auto found = shard_of_lease(lease, listed);
+  if (!found) return (void)table_.give(lease);
   const auto sure = [this] { return steady_clock::now() < sure_at_.load() + kSureFor; };
   Shard& shard = shards_[lease.shard];
   shard.epoch = lease.epoch;
@@ -348,8 +357,10 @@ void Member::follow(const GroupSteps& steps, const GroupRecord& group, const Str
 
 void Member::take(ShardLease lease, const GroupRows& rows, const std::vector<ListedShard>& listed) {
   if (shards_.contains(lease.shard)) return;  // its former consumer has yet to stop
-  const ListedShard& shard = *std::ranges::find(listed, lease.shard, &ListedShard::id);
-  lease.stream = shard.stream;
+  const auto found = shard_of_lease(lease, listed);
+  if (!found) return;
+  const ListedShard& shard = *found;
+  if (!lease.is_snapshot()) lease.stream = shard.stream;
   // The plan starts a child without its parent's lease only if the parent has expired.
   const bool orphan = lease.epoch == 0 && !shard.parent.empty() &&
                       std::ranges::find(rows.leases, shard.parent, &ShardLease::shard) == rows.leases.end();
@@ -362,6 +373,15 @@ void Member::take(ShardLease lease, const GroupRows& rows, const std::vector<Lis
   lease.busy_seconds = 0;
   ++lease.epoch;
   run(lease, listed);
+}
+
+// Nothing keeps a member of 0.2.0 from delivering later records before the snapshot's.
+void Member::check_snapshot_support(const GroupRows& rows) {
+  if (!rows.awaits_snapshot() || spoiled_generation_ == rows.generation) return;
+  if (std::ranges::all_of(rows.members, &GroupMember::knows_snapshots)) return;
+  const std::string problem = "a member of an older release has joined during the snapshot: upgrade it, and rewind again";
+  warn(problem);
+  if (table_.report(problem, {.gaps = 1}).ok()) spoiled_generation_ = rows.generation;
 }
 
 void Member::observe(const GroupRows& rows) {
@@ -382,6 +402,7 @@ void Member::work() {
   if (group_deleted_) return;
   if (!group.ok()) return warn("table " + std::string(kGroupsTable) + " cannot be used: " + group.error().message);
   observe(group->rows);
+  check_snapshot_support(group->rows);
   // Taken in a call whose answer was lost, or by a member with a limit.
   std::vector<ShardLease> unstarted;
   for (const ShardLease& lease : group->rows.leases) {

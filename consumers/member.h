@@ -64,6 +64,7 @@ class Member {
   GroupTable::Done await_streams(const GroupSteps& steps, const GroupRecord& group, const StreamListing& listing);
   void follow(const GroupSteps& steps, const GroupRecord& group, const StreamListing& listing);
   void take(ShardLease lease, const GroupRows& rows, const std::vector<ListedShard>& listed);
+  void check_snapshot_support(const GroupRows& rows);
   void observe(const GroupRows& rows);
   void run(const ShardLease& lease, const std::vector<ListedShard>& listed);
 
@@ -81,6 +82,7 @@ class Member {
   std::set<std::string> awaited_;
   bool group_deleted_ = false;
   bool created_group_ = false;
+  std::optional<std::string> spoiled_generation_;  // whose snapshot this member has reported as a gap
   monitoring::LogLimiter warnings_{std::chrono::minutes(1)};
   CallSlots slots_{options_.consumer.max_concurrency};
   model::Backoff<> pauses_{std::chrono::milliseconds(200), kBeat};

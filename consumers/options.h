@@ -24,7 +24,8 @@ struct Recipient {
   // The command's variables, as NAME=VALUE; it then inherits no open file either, and its stderr is captured. Not set: it
   // inherits all three from this process.
   std::optional<std::vector<std::string>> environment = std::nullopt;
-  HttpPost post = nullptr;  // null: net::HttpClient
+  HttpPost post = nullptr;                // null: net::HttpClient
+  net::HttpClient::Headers headers = {};  // secrets, for `webhook` alone
 };
 
 // As an event source mapping of AWS Lambda has them.
@@ -50,6 +51,7 @@ struct GroupOptions {
   std::string shown;  // as its recipients see it
   ConsumerOptions consumer;
   uint64_t created_micros = 0;  // of a trigger or Kinesis destination; 0: the group is created by its first member
+  bool from_snapshot = false;   // a new group begins with the table's items
 };
 
 // A URL that events can be sent to: a query is allowed. The error is one line.

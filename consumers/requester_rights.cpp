@@ -3,6 +3,7 @@
 
 #include "api/access/authorize.h"
 #include "api/access/request_demands.h"
+#include "api/access/snapshot_demand.h"
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/table_state.h"
 
@@ -56,6 +57,12 @@ std::optional<std::string> RequesterRights::refusal() {
   }
   if (subscription_.requester.empty()) return std::nullopt;
   const auto may = guard_->authorize_again(requester_, needed);
+  return may ? std::nullopt : std::optional(may.error().message);
+}
+
+std::optional<std::string> RequesterRights::scan_refusal() const {
+  if (guard_ == nullptr || subscription_.requester.empty()) return std::nullopt;
+  const auto may = guard_->authorize_again(requester_, {access::scanning_whole_table(subscription_.table)});
   return may ? std::nullopt : std::optional(may.error().message);
 }
 

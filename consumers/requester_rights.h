@@ -33,6 +33,8 @@ class RequesterRights {
 
   // Why the group must pause; nothing: it may run. A node that cannot tell pauses too.
   std::optional<std::string> refusal();
+  // Why it may not read a snapshot. Any thread.
+  std::optional<std::string> scan_refusal() const;
 
  private:
   access::Demands demands(const api::TableView& tables);

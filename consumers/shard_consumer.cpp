@@ -7,6 +7,7 @@
 #include "api/json_fields.h"
 #include "consumers/lambda_event.h"
 #include "consumers/nested_object.h"
+#include "consumers/snapshot_reader.h"
 #include "model/backoff.h"
 #include "model/outside_text.h"
 #include "os/durable_file.h"
@@ -38,11 +39,39 @@ ShardConsumer::ShardConsumer(Services services, ListedShard shard, ShardLease le
       lease_(std::move(lease)),
       client_(services_.member.connect(stop_.get_token())),
       table_(services_.member.connect(services_.member.abort), services_.options.table + "/" + services_.options.group),
-      reader_(*client_, {shard_, lease_, services_.start, services_.options.consumer.recipient.kinesis != nullptr,
-                         [this](const std::string& what) { count_gap(gap_problem(what)); }, [this] { return announce_end(); },
-                         /*polls=*/false, [this](size_t bytes) { return admit_page(bytes); }}),
+      reader_(new_reader(lease_)),
       read_backoff_(kClusterBackoff),
       thread_([this] { run(); }) {}
+
+std::unique_ptr<RecordSource> ShardConsumer::new_reader(const ShardLease& lease) {
+  const auto on_end = [this] { return announce_end(); };
+  const auto admits = [this](size_t bytes) { return admit_page(bytes); };
+  GroupStart start = services_.start;
+  if (!is_snapshot()) {
+    if (start.from_snapshot) start.time = 0;  // a shard without a position began after the snapshot, whatever the clocks say
+    return std::make_unique<ShardReader>(
+        *client_, ShardReader::Options{shard_, lease, start, services_.options.consumer.recipient.kinesis != nullptr,
+                                       [this](const std::string& what) { count_gap(gap_problem(what)); }, on_end,
+                                       /*polls=*/false, admits});
+  }
+  const auto read_group = [this] {
+    const os::MutexLock lock(mutex_);
+    return table_.read();
+  };
+  return std::make_unique<SnapshotReader>(
+      *client_, SnapshotReader::Options{services_.options.table, lease, start, read_group,
+                                        std::bind_front(&ShardConsumer::fix_positions, this), services_.member.may_scan,
+                                        std::bind_front(&ShardConsumer::count_gap, this), on_end, admits});
+}
+
+// No item is delivered before the lease says that the positions are fixed, or its next owner would fix later ones.
+GroupTable::Done ShardConsumer::fix_positions(const std::vector<ShardLease>& leases, const std::string& position) {
+  if (auto marked = announce_end(); !marked.ok()) return marked;
+  const os::MutexLock lock(mutex_);
+  if (auto stored = table_.set_positions(lease_, leases); !stored.ok()) return stored;
+  if (!save(lease_.place, position)) return model::Failure(ServiceError{"UnknownError", "its position cannot be saved"});
+  return {};
+}
 
 ShardConsumer::~ShardConsumer() {
   stop();
@@ -82,7 +111,7 @@ bool ShardConsumer::back_off(const Record& first, int64_t failures, milliseconds
 void ShardConsumer::run() {
   const milliseconds backoff_left = services_.member.suspended->time_to_next_attempt(shard_.id, steady_clock::now());
   if (backoff_left.count() > 0) pause(backoff_left);
-  while (!stopped() && !reader_.ended()) {
+  while (!stopped() && !reader_->ended()) {
     collect();
     if (!records_.empty() && confirm_options()) hand_on();
   }
@@ -111,7 +140,9 @@ void ShardConsumer::add(const api::json::Value& record) {
   const api::json::Value change = *api::json::member(record, "dynamodb");
   auto added = std::make_unique<Record>();
   added->sequence = text_field(change, "SequenceNumber").value_or("");
-  const auto at = api::json::member(change, "ApproximateCreationDateTime");
+  if (is_snapshot()) added->iterator = reader_->iterator();
+  // For --max-age, an item is as old as its read: a long snapshot must not drop the rest of the table.
+  const auto at = is_snapshot() ? std::nullopt : api::json::member(change, "ApproximateCreationDateTime");
   if (!at || at->get_double().get(added->seconds) != simdjson::SUCCESS) added->seconds = os::system_clock_seconds();
   const auto keys = nested_object(change, "Keys");
   if (const auto key = keys ? api::json::member(*keys, shard_.partition_key) : std::nullopt) added->key = simdjson::minify(*key);
@@ -138,24 +169,25 @@ void ShardConsumer::fetch() {
   has_waited_ = refused_bytes_ != 0;
   if (has_waited_) memory_.wait_for(std::exchange(refused_bytes_, 0), stop_.get_token());
   if (stopped()) return;
-  const bool had_iterator = !reader_.iterator().empty();
-  const std::string last = reader_.last();
-  const auto read = reader_.read(std::min(kReadRecordsMax, options.batch_size * options.parallel - records_.size()),
-                                 [this](const api::json::Value& record) { add(record); });
+  const bool had_iterator = !reader_->iterator().empty();
+  const std::string last = reader_->last();
+  const auto read = reader_->read(std::min(kReadRecordsMax, options.batch_size * options.parallel - records_.size()),
+                                  [this](const api::json::Value& record) { add(record); });
   memory_.resize(bytes_);
   if (read.ok() && had_iterator) read_backoff_.reset();
   if (read.ok() && !stopped() && records_.empty()) save_idle_position();
   // Other servers return an empty page at once, and AWS charges for each.
-  if (read.ok() && had_iterator && reader_.last() == last && !api::decode_iterator(reader_.iterator())) pause(kIdleShardPause);
+  const bool is_foreign = !is_snapshot() && !api::decode_iterator(reader_->iterator());
+  if (read.ok() && had_iterator && reader_->last() == last && is_foreign) pause(kIdleShardPause);
   if (read.ok() || stopped()) return;
-  if (read.error().type == "ResourceNotFoundException" && records_.empty()) {
+  if (read.error().type == "ResourceNotFoundException" && records_.empty() && !is_snapshot()) {
     // Not the shard's end: the node may be behind. The member's listings tell whether the shard has expired.
     pause(kIdleShardPause);
     return stop();
   }
   // Short failures are part of every failover and split.
   if (read_backoff_.at_max()) {
-    const std::string problem = "the shard cannot be read: " + read.error().message;
+    const std::string problem = (is_snapshot() ? "the snapshot waits: " : "the shard cannot be read: ") + read.error().message;
     warn(problem);
     report(problem, {});
   }
@@ -166,7 +198,7 @@ void ShardConsumer::fetch() {
 void ShardConsumer::collect() {
   const ConsumerOptions& options = services_.options.consumer;
   std::optional<steady_clock::time_point> first;
-  while (!stopped() && !reader_.ended() && records_.size() < options.batch_size * options.parallel && bytes_ < kEventBytesMax) {
+  while (!stopped() && !reader_->ended() && records_.size() < options.batch_size * options.parallel && bytes_ < kEventBytesMax) {
     fetch();
     if (records_.empty()) continue;
     if (std::exchange(refused_bytes_, 0) != 0 || memory_.delays_others()) return;
@@ -391,12 +423,13 @@ void ShardConsumer::done(const Records& records) {
 bool ShardConsumer::save_progress() {
   const auto open = std::ranges::find_if(records_, [](const auto& record) { return !record->done; });
   if (open == records_.begin()) return save(lease_.place, lease_.iterator);
-  return save((*std::prev(open))->sequence, open == records_.end() ? reader_.iterator() : "");
+  const Record& last = **std::prev(open);
+  return save(last.sequence, open == records_.end() ? reader_->iterator() : last.iterator);
 }
 
 void ShardConsumer::save_idle_position() {
   const os::MutexLock lock(mutex_);
-  if (!reader_.iterator().empty()) save(reader_.last(), reader_.iterator());
+  if (!reader_->iterator().empty()) save(reader_->last(), reader_->iterator());
 }
 
 // The data folder may be put back to a time when the shard was open. The lease then lacks this mark, and its end is refused.
@@ -411,14 +444,15 @@ GroupTable::Done ShardConsumer::announce_end() {
 
 bool ShardConsumer::save_end() {
   const os::MutexLock lock(mutex_);
-  save(std::string(ShardLease::kOver), reader_.iterator());
+  save(std::string(ShardLease::kOver), reader_->iterator());
   return lease_.over();
 }
 
 // The place may fall, because a data folder that is put back numbers its new records from the copy on.
 bool ShardConsumer::save(std::string place, std::string iterator) {
   const auto busy = static_cast<uint64_t>(open_events_ == 0 ? 0 : services_.options.consumer.recipient.timeout.count());
-  const bool moved = place != lease_.place || iterator_place(iterator) != iterator_place(lease_.iterator);
+  const bool moved = place != lease_.place ||
+                     (is_snapshot() ? iterator != lease_.iterator : iterator_place(iterator) != iterator_place(lease_.iterator));
   if (!moved && busy == lease_.busy_seconds && !lease_in_doubt_) return owned_;
   ShardLease next = lease_;
   next.place = std::move(place);

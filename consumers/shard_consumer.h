@@ -1,5 +1,5 @@
 // ShardConsumer: reads one shard for a consumer group and hands its records on, in order for each partition key, until the shard
-// ends or it is told to stop. A thread of its own.
+// ends or it is told to stop. It treats a snapshot as a shard. A thread of its own.
 //
 //   GetRecords ─▶ filters ─▶ batches ─▶ the recipient ─▶ the place in the group's table
 //                               ▲            │ fails: again, in halves, or given up
@@ -46,6 +46,8 @@ struct MemberServices {
   // Whether the member's options are still those that the cluster has stored. True only if that has been confirmed during the
   // call. Null if they cannot change.
   std::function<bool(ClusterApi&)> is_current = nullptr;
+  // Whether the group's owner may scan its table now. Null if the server checks each request.
+  std::function<model::Result<void, ServiceError>()> may_scan = nullptr;
   std::string process = {};             // process_tag() of the node that runs the member, if one does
   IdleMembers* idle_members = nullptr;  // of that node
   std::shared_ptr<RecordMemory> memory = std::make_shared<RecordMemory>();
@@ -91,11 +93,16 @@ class ShardConsumer {
   struct Record {
     std::string sequence;
     std::string json;
-    std::string key;  // the partition key's value
+    std::string key;       // the partition key's value
+    std::string iterator;  // behind it; only a snapshot has one for each record
     double seconds = 0;
     bool done = false;  // lanes use it under mutex_
   };
   using Records = std::vector<Record*>;
+
+  std::unique_ptr<RecordSource> new_reader(const ShardLease& lease);
+  GroupTable::Done fix_positions(const std::vector<ShardLease>& leases, const std::string& position);
+  bool is_snapshot() const { return shard_.id == ShardLease::kSnapshot; }
 
   void run();
   bool stopped() const { return stop_.stop_requested() || !owned_; }
@@ -136,7 +143,7 @@ class ShardConsumer {
   std::stop_source stop_;  // before client_, whose calls it ends
   const std::unique_ptr<ClusterApi> client_;
   GroupTable table_ GUARDED_BY(mutex_);
-  ShardReader reader_;
+  const std::unique_ptr<RecordSource> reader_;
   model::Backoff<> read_backoff_;
   std::vector<std::unique_ptr<Record>> records_;  // read, in order; not all are done with
   size_t bytes_ = 0;

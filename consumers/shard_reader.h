@@ -11,6 +11,7 @@
 #include "api/operations/shared/stream_request.h"
 #include "consumers/client_names.h"
 #include "consumers/group_plan.h"
+#include "consumers/record_source.h"
 
 namespace stator::consumers {
 
@@ -23,7 +24,7 @@ api::StreamPlace iterator_place(const std::string& iterator);
 // Whether the server says that a sequence number or an iterator is not one of the shard.
 bool is_invalid_position(const ServiceError& error);
 
-class ShardReader {
+class ShardReader final : public RecordSource {
  public:
   struct Options {
     ListedShard shard;
@@ -47,12 +48,12 @@ class ShardReader {
 
   // Visits one page of records; the server waits some seconds for the first. If it has no iterator, it only gets one. After an
   // error it may be called again.
-  model::Result<void, ServiceError> read(size_t limit, const std::function<void(const api::json::Value& record)>& visit);
-  // Whether the server has said that the shard has no more records.
-  bool ended() const { return ended_; }
-  // The position behind all records that were visited, as ShardLease has it.
-  const std::string& last() const { return last_; }
-  const std::string& iterator() const { return iterator_; }
+  model::Result<void, ServiceError> read(size_t limit, const Visit& visit) override;
+  bool ended() const override { return ended_; }
+  const std::string& last() const override { return last_; }
+  const std::string& iterator() const override { return iterator_; }
+  // Whether the last read has found the shard's last page, which the next one visits.
+  bool saw_end() const { return end_seen_; }
 
  private:
   using Iterator = model::Result<std::string, ServiceError>;

@@ -42,6 +42,7 @@ std::string shard_wait(const GroupRows& rows, const ListedShard& shard, const st
   if (is_leased && lease->over()) return {};
   if (rows.members.empty()) return "a member to start";
   if (std::string rewind = rewind_wait(rows); !rewind.empty()) return rewind;
+  if (rows.awaits_snapshot()) return "the snapshot to be finished";
   // Under a limit, a call at any shard counts, and even a shard that has an owner is not started.
   if (std::ranges::any_of(rows.members, &GroupMember::limited)) {
     if (std::string call = call_wait(rows, rows.leases); !call.empty()) return call;

@@ -30,11 +30,13 @@ void complete_trigger_health(ClusterApi& api, const api::Trigger& trigger, std::
   const std::string name = group_name(trigger);
   if (const auto known = std::ranges::find(groups, name, &GroupHealth::group); known != groups.end()) {
     known->timeout_seconds = static_cast<double>(trigger.timeout_s);
+    known->paused = trigger.paused;
   } else if (now.time_since_epoch() > std::chrono::microseconds(trigger.created_micros) + kTriggerStartsWithin) {
     GroupRecord unstarted;
     unstarted.name = trigger.table + "/" + name;
     unstarted.start.time = start_seconds(trigger);
     groups.push_back(measure_group(api, unstarted));
+    groups.back().paused = trigger.paused;
   }
 }
 
@@ -82,6 +84,10 @@ class TriggerRunner::Running {
     MemberServices services;
     services.streams = wanted.streams;
     services.is_current = wanted.is_current;
+    services.may_scan = [this]() -> GroupTable::Done {
+      if (auto why = rights_.scan_refusal()) return model::Failure(ServiceError{"AccessDeniedException", std::move(*why)});
+      return {};
+    };
     services.process = wanted.process;
     services.idle_members = wanted.idle_members;
     services.memory = std::make_shared<RecordMemory>(wanted.memory);
@@ -181,7 +187,7 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
     wanted[name] = {std::move(*group), start_seconds(trigger), "trigger " + trigger.name};
     wanted[name].subscription = {trigger.requester, trigger.author, trigger.table};
     wanted[name].adoption_advice = api::trigger_adoption_advice(trigger.name);
-    wanted[name].allowed = !why;
+    wanted[name].allowed = !why && !trigger.paused;
     wanted[name].is_current = [this, name = trigger.name, document](ClusterApi& client) {
       return await_current_metadata(client) && services_.trigger(name) == document;
     };

@@ -74,7 +74,7 @@ class TriggerRunner {
     std::string title;  // for people
     decltype(MemberServices::streams) streams = nullptr;
     Subscription subscription = {};
-    bool allowed = true;  // by this node's operator; if not, the node only watches for gaps, in case no other delivers
+    bool allowed = true;  // by this node's operator, and not paused; if not, the node only watches for gaps
     std::string region = {};
     decltype(MemberServices::is_current) is_current = nullptr;
     std::string process = {};

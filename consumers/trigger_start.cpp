@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <chrono>
 
-#include "api/json_fields.h"
 #include "api/operations/shared/stream_request.h"
 #include "consumers/group_streams.h"
+#include "consumers/stream_lookahead.h"
 #include "consumers/trigger_rules.h"
 #include "model/outside_text.h"
 #include "os/retry.h"
@@ -15,22 +15,14 @@ namespace stator::consumers {
 namespace {
 
 model::Result<model::Stamp, std::string> clock_of_shard(ClusterApi& client, const ListedShard& shard) {
-  std::string request;
-  api::json::Writer out(request);
-  out.begin_object().key("StreamArn").string(shard.stream).key("ShardId").string(shard.id);
-  out.key("ShardIteratorType").string("LATEST").end_object();
-  const auto response = client.call("GetShardIterator", request);
-  if (!response) return model::Failure(response.error().message);
-  api::json::Parser parser;
-  const auto body = parser.parse(*response);
-  const auto iterator = api::decode_iterator(body ? api::json::text_field(*body, "ShardIterator").value_or("") : "");
-  if (!iterator) return model::Failure(std::string("the response has no iterator"));
-  return iterator->made;
+  const auto end = lease_at_end(client, shard);
+  if (!end) return model::Failure(end.error().message);
+  return api::decode_iterator(end->iterator).value_or(api::ShardIterator()).made;
 }
 
 model::Result<void, std::string> await_shard_clocks(ClusterApi& client, const api::Trigger& trigger,
                                                     const std::stop_token& stop) {
-  if (trigger.start_ms == 0) return {};
+  if (trigger.start_ms == 0 || trigger.from_snapshot) return {};
   const model::Stamp start{std::min(trigger.created_micros, static_cast<uint64_t>(trigger.start_ms + 1) * 1'000)};
   const auto stream = latest_stream(client, trigger.table);
   if (!stream) return model::Failure(stream.error().message);

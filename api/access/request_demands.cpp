@@ -7,6 +7,7 @@
 #include "api/access/bulk_demands.h"
 #include "api/access/group_demands.h"
 #include "api/access/request_facts.h"
+#include "api/access/snapshot_demand.h"
 #include "api/arn.h"
 #include "api/internal/groups_table.h"
 #include "api/internal/trigger_operations.h"
@@ -244,6 +245,8 @@ void on_new_destination(const Rule&, const Request& request, const TableView&, D
 void on_new_trigger(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
   add_demand(out, rule, request.table_name);
   on_current_stream(rule, request, tables, out);
+  if (static_cast<const api::TriggerRequest&>(request).trigger.from_snapshot)
+    out.push_back(scanning_whole_table(request.table_name));
 }
 
 // An update takes the records away from the trigger's previous recipient, as a deletion does.

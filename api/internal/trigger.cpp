@@ -24,6 +24,9 @@ constexpr Shape kTimeout = integer_of("Timeout", {1, 900});
 constexpr Shape kSwitch = boolean_of("Boolean");
 constexpr Shape kPattern = string_of("Pattern", {1, 4'096});
 constexpr Shape kFilters = list_of("Filters", kPattern, {0, 10});
+// Without bounds, whose errors would quote the value; see trigger_headers.h.
+constexpr Shape kHeaderText = string_of("HeaderText");
+constexpr Shape kTriggerHeaders = map_of("Headers", kHeaderText, kHeaderText);
 
 constexpr Member kTriggerMembers[] = {
     {"TriggerName", &kTriggerName, kRequired},
@@ -43,6 +46,8 @@ constexpr Member kTriggerMembers[] = {
     {"BisectBatchOnFunctionError", &kSwitch},
     {"ReportBatchItemFailures", &kSwitch},
     {"Filters", &kFilters},
+    {"FromSnapshot", &kSwitch},
+    {"Headers", &kTriggerHeaders},
 };
 
 void trigger_fields(json::Fields& field, Trigger& trigger) {
@@ -67,6 +72,10 @@ void trigger_fields(json::Fields& field, Trigger& trigger) {
   field(kRequesterMember, trigger.requester, json::kOmitEmpty);
   field(kAuthorField, trigger.author, json::kOmitEmpty);
   field("Adoption", trigger.adoption, json::kOmitEmpty);
+  field("FromSnapshot", trigger.from_snapshot, json::kOmitEmpty);
+  field("Paused", trigger.paused, json::kOmitEmpty);
+  field("Headers", trigger.headers, json::kOmitEmpty);
+  field("HeaderNames", trigger.header_names, json::kOmitEmpty);
 }
 
 }  // namespace
@@ -81,5 +90,12 @@ Trigger read_trigger(const json::Value& body) {
 }
 
 std::string trigger_json(const Trigger& trigger) { return json::encode(trigger, trigger_fields); }
+
+std::string shown_trigger(Trigger trigger) {
+  trigger.requester.clear();
+  for (const auto& [name, value] : trigger.headers.value_or(TriggerHeaders())) trigger.header_names.push_back(name);
+  trigger.headers.reset();
+  return trigger_json(trigger);
+}
 
 }  // namespace stator::api

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +13,8 @@
 #include "model/ids.h"
 
 namespace stator::api {
+
+using TriggerHeaders = std::map<std::string, std::string>;  // by name
 
 struct Trigger {
   std::string name, table;
@@ -27,6 +31,11 @@ struct Trigger {
   std::string region;           // of the request that created it, which its events name; empty: the default
   std::string author = {};      // api/operations/shared/requester.h
   std::string adoption = {};    // only in ListTriggers: kAdoptionRequired, kAdoptionAdvised or empty (adoption.h)
+  bool from_snapshot = false;   // it begins with the table's items (consumers/snapshot_reader.h)
+  bool paused = false;          // only PauseTrigger and ResumeTrigger change it
+  // For the webhook. The values are secrets, so responses have only `header_names`.
+  std::optional<TriggerHeaders> headers = std::nullopt;
+  std::vector<std::string> header_names = {};
 
   bool operator==(const Trigger&) const = default;
 };
@@ -40,5 +49,7 @@ extern const Shape kTriggerShape;  // of a CreateTrigger
 // Requires a body that fits the shape, or trigger_json()'s.
 Trigger read_trigger(const json::Value& body);
 std::string trigger_json(const Trigger& trigger);
+// The trigger without its requester and the values of its headers.
+std::string shown_trigger(Trigger trigger);
 
 }  // namespace stator::api

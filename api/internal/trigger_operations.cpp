@@ -5,6 +5,7 @@
 
 #include "api/internal/adoption.h"
 #include "api/internal/no_stream_message.h"
+#include "api/internal/trigger_headers.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/table_state.h"
 
@@ -19,11 +20,6 @@ constexpr Shape kListTriggersInput = structure_of("ListTriggersInput", {});
 const Trigger& trigger_of(const Request& request) { return static_cast<const TriggerRequest&>(request).trigger; }
 
 model::DocumentId document_of(const Trigger& trigger) { return {model::DocumentKind::kTrigger, trigger.name}; }
-
-std::string shown_trigger(Trigger trigger) {
-  trigger.requester.clear();
-  return trigger_json(trigger);
-}
 
 // Even a host's name can be a secret. What takes the place of an address is still a valid one, for clients that check it.
 void hide_targets(Trigger& trigger) {
@@ -57,6 +53,18 @@ std::vector<std::string> tables_with_triggers(const TableView& tables) {
   return names;
 }
 
+Result<void> check_trigger_format(const Effects& effects, uint32_t active_version) {
+  constexpr uint32_t kTriggerControlFormatVersion = 14;
+  if (active_version >= kTriggerControlFormatVersion) return {};
+  for (const model::DocumentChange& change : effects.documents) {
+    const auto trigger = change.id.kind == model::DocumentKind::kTrigger ? change.value.and_then(decode_trigger) : std::nullopt;
+    if (trigger && (trigger->from_snapshot || trigger->paused || trigger->headers))
+      return validation_error(
+          "Snapshots, headers and pauses of triggers need a finalized upgrade: run `stator cluster finalize-version`");
+  }
+  return {};
+}
+
 namespace {
 
 Result<std::shared_ptr<Request>> read_create_trigger(const json::Value& body) {
@@ -64,9 +72,15 @@ Result<std::shared_ptr<Request>> read_create_trigger(const json::Value& body) {
   request->trigger = read_trigger(body);
   request->trigger.created_micros = 0;
   request->trigger.adoption.clear();
+  request->trigger.paused = false;
+  request->trigger.header_names.clear();
   request->table_name = request->trigger.table;
   if (request->trigger.webhook.empty() == request->trigger.command.empty())
     return validation_error("A trigger has either a Webhook or a Command");
+  if (const auto& headers = request->trigger.headers; headers && !headers->empty()) {
+    if (request->trigger.webhook.empty()) return validation_error("Only a trigger with a Webhook has Headers");
+    if (const auto error = trigger_headers_error(*headers)) return validation_error("Headers: " + *error);
+  }
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -89,7 +103,8 @@ Evaluation evaluate_create_trigger(const TableView& tables, const Request& reque
   const model::Stamp stream = table->client_stream()->created;
   trigger.created_micros = stamp >= stream ? stamp.micros : stream.micros + stamp.micros % 1'000;
   trigger.region = request.region == RequestContext().region ? std::string() : request.region;
-  if (trigger.start_ms < 0) trigger.start_ms = static_cast<int64_t>(stamp.micros / 1'000);
+  if (trigger.headers == TriggerHeaders()) trigger.headers.reset();
+  if (trigger.start_ms < 0 || trigger.from_snapshot) trigger.start_ms = static_cast<int64_t>(stamp.micros / 1'000);
   Effects effects;
   std::string value = trigger_json(trigger);
   effects.answer = StaticAnswer{shown_trigger(trigger)};
@@ -111,6 +126,11 @@ Evaluation evaluate_update_trigger(const TableView& tables, const Request& reque
   trigger.created_micros = stored->created_micros;
   trigger.start_ms = stored->start_ms;
   trigger.region = stored->region;
+  trigger.from_snapshot = stored->from_snapshot;
+  trigger.paused = stored->paused;
+  // Otherwise whoever may update the trigger could read the secrets, by having them sent elsewhere.
+  if (!trigger.headers && trigger.webhook == stored->webhook) trigger.headers = stored->headers;
+  if (trigger.headers == TriggerHeaders()) trigger.headers.reset();
   // An update by --init has no requester, and must not free an address that a user chose from the check of that user's rights.
   if (trigger.requester.empty()) trigger.requester = stored->requester;
   Effects effects;
@@ -119,7 +139,7 @@ Evaluation evaluate_update_trigger(const TableView& tables, const Request& reque
   return effects;
 }
 
-Result<std::shared_ptr<Request>> read_delete_trigger(const json::Value& body) {
+Result<std::shared_ptr<Request>> read_trigger_name(const json::Value& body) {
   auto request = std::make_shared<TriggerRequest>();
   request->trigger.name = *read_text(body, "TriggerName");
   return std::shared_ptr<Request>(std::move(request));
@@ -131,6 +151,18 @@ Evaluation evaluate_delete_trigger(const TableView& tables, const Request& reque
   Effects effects;
   effects.answer = StaticAnswer{"{}"};
   effects.documents.push_back({id, std::nullopt});
+  return effects;
+}
+
+Evaluation evaluate_pause(const TableView& tables, const Request& request, model::Stamp) {
+  const model::DocumentId id = document_of(trigger_of(request));
+  const std::string* document = tables.document(id);
+  auto trigger = document ? decode_trigger(*document) : std::nullopt;
+  if (!trigger) return resource_not_found("Trigger: " + id.name + " not found").error;
+  trigger->paused = request.operation == &kPauseTrigger;
+  Effects effects;
+  effects.answer = StaticAnswer{"{}"};
+  effects.documents.push_back({id, trigger_json(*trigger)});
   return effects;
 }
 
@@ -164,8 +196,10 @@ constinit const RecordOperation kCreateTrigger("CreateTrigger", kTriggerShape, t
                                                evaluate_create_trigger);
 constinit const RecordOperation kUpdateTrigger("UpdateTrigger", kTriggerShape, true, read_create_trigger,
                                                evaluate_update_trigger);
-constinit const RecordOperation kDeleteTrigger("DeleteTrigger", kDeleteTriggerInput, true, read_delete_trigger,
+constinit const RecordOperation kDeleteTrigger("DeleteTrigger", kDeleteTriggerInput, true, read_trigger_name,
                                                evaluate_delete_trigger);
+constinit const RecordOperation kPauseTrigger("PauseTrigger", kDeleteTriggerInput, true, read_trigger_name, evaluate_pause);
+constinit const RecordOperation kResumeTrigger("ResumeTrigger", kDeleteTriggerInput, true, read_trigger_name, evaluate_pause);
 constinit const RecordOperation kListTriggers("ListTriggers", kListTriggersInput, false, read_list_triggers,
                                               evaluate_list_triggers);
 

@@ -13,7 +13,7 @@
 namespace stator::api {
 
 struct TriggerRequest : ClockedRequest {
-  Trigger trigger;  // DeleteTrigger: its name
+  Trigger trigger;  // DeleteTrigger, PauseTrigger and ResumeTrigger: its name
   // ListTriggers: the tables whose triggers are shown with their commands and addresses. Nothing: all.
   std::optional<std::vector<std::string>> tables_with_targets;
 
@@ -27,10 +27,17 @@ std::vector<std::string> tables_with_triggers(const TableView& tables);
 // Empty where there is no such trigger.
 std::string table_of_trigger(const TableView& tables, const std::string& name);
 
+// Refuses a trigger with a snapshot, a header or a pause below log format 14. Nodes of 0.2.0 would run it without them.
+Result<void> check_trigger_format(const Effects& effects, uint32_t active_version);
+
 extern const RecordOperation kCreateTrigger;
 // Replaces all settings of a trigger but its table and its start. It keeps its consumer group, and so its position.
+// A request without Headers keeps those that there are, unless it changes the webhook.
 extern const RecordOperation kUpdateTrigger;
 extern const RecordOperation kDeleteTrigger;
+// Unlike an update, these do not change the trigger's owner.
+extern const RecordOperation kPauseTrigger;
+extern const RecordOperation kResumeTrigger;
 // All of them: {"Triggers":[...]}.
 extern const RecordOperation kListTriggers;
 

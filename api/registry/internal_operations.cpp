@@ -96,6 +96,8 @@ constexpr RegisteredOperation kOwnRegistered[] = {
     {kEndLoad, kOwnMetadataWork, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
     {kListTriggers, kOwnMetadataWork, {"dynamodb:ListTriggers", kOnNothing, kNoKeys}},
     {kLoadRows, kLoadWork, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}, &wire::kLoadRowsCodec},
+    {kPauseTrigger, kOwnMetadataWork, {"dynamodb:DeleteTrigger", kOnTrigger, kNoKeys}},
+    {kResumeTrigger, kOwnMetadataWork, {"dynamodb:CreateTrigger", kOnTrigger, kNoKeys}},
     {kUpdateTrigger, kOwnMetadataWork, {"dynamodb:CreateTrigger", kOnUpdatedTrigger, kNoKeys}},
 };
 constexpr auto kOwnOperations = operations_of(kOwnRegistered);

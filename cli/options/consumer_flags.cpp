@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/options/filter_check.h"
+#include "model/text.h"
 #include "net/gateway/live_tail.h"
 #include "server/output/terminal.h"
 
@@ -51,7 +52,10 @@ std::optional<std::string> finish_consumer(consumers::ConsumerOptions& options, 
   return std::nullopt;
 }
 
+bool is_snapshot_start(const std::string& text) { return model::equals_ignoring_case(text, "snapshot"); }
+
 std::optional<double> read_start(const std::string& text, double now) {
+  if (is_snapshot_start(text)) return now;
   const auto start = net::parse_tail_start(text, model::Stamp{static_cast<uint64_t>(now * 1e6)});
   if (!start || start->kind == net::TailStart::Kind::kToken) return std::nullopt;  // a place in a tail is none of a group
   return start->kind == net::TailStart::Kind::kLatest ? now : start->seconds;

@@ -25,7 +25,8 @@ void add_consumer_flags(CLI::App& verb, consumers::ConsumerOptions& options, Con
 // Once they are parsed. The error is one line.
 std::optional<std::string> finish_consumer(consumers::ConsumerOptions& options, const ConsumerTexts& texts);
 
-// Where a reader begins, in seconds since 1970: "latest" is `now`, "trim_horizon" 0. Nothing: it is no time.
+bool is_snapshot_start(const std::string& text);
+// Where a reader begins, in seconds since 1970: "latest" and "snapshot" are `now`, "trim_horizon" 0. Nothing: it is no time.
 std::optional<double> read_start(const std::string& text, double now);
 
 }  // namespace stator::cli

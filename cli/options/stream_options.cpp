@@ -31,7 +31,7 @@ model::Result<StreamCommand, Message> read_stream_command(const std::vector<std:
   CLI::App* consume = app.add_subcommand("consume", "Deliver records to a command or a webhook, as a member of a consumer group");
   consume->add_option("table", command.table, "The table")->required();
   consume->add_option("--group", command.group, "The consumer group; each record goes to one of its members")->required();
-  consume->add_option("--from", command.from, "Where a new group starts: latest, trim_horizon or a time [latest]")
+  consume->add_option("--from", command.from, "Where a new group starts: latest, trim_horizon, snapshot or a time [latest]")
       ->type_name("POSITION");
   add_consumer_flags(*consume, command.consumer, texts);
   consume->add_option("--failures", command.consumer.failures_file,
@@ -57,9 +57,10 @@ model::Result<StreamCommand, Message> read_stream_command(const std::vector<std:
   };
   add_group_verb("list", GroupVerb::kList, "Show the lag and the last error of each group", "Music");
   add_group_verb("describe", GroupVerb::kDescribe, "Show a group's members and its position in each shard", "Music search");
-  CLI::App* rewind = add_group_verb("rewind", GroupVerb::kRewind, "Have a group or trigger read again from a time",
+  CLI::App* rewind = add_group_verb("rewind", GroupVerb::kRewind, "Have a group or trigger read again, from a time or a snapshot",
                                     "Music search --to 2026-12-24T06:00:00Z");
-  rewind->add_option("--to", command.from, "trim_horizon, a time (2026-12-24T06:00:00Z, 5m) or latest")->type_name("POSITION");
+  rewind->add_option("--to", command.from, "trim_horizon, snapshot, a time (2026-12-24T06:00:00Z, 5m) or latest")
+      ->type_name("POSITION");
   rewind->add_flag("--skip-unread", command.skip_unread, "Allow a time that is later than records which the group has not read");
   add_group_verb("delete", GroupVerb::kDelete, "Delete a group and its positions; its members end", "Music search");
   add_output_option(*groups, groups_json);
@@ -78,7 +79,7 @@ model::Result<StreamCommand, Message> read_stream_command(const std::vector<std:
     } else if (command.group_verb != GroupVerb::kList && command.group.empty()) {
       return usage_error("GROUP is required, as in `stator stream groups " + name + " TABLE GROUP`");
     } else if (verb == rewind && rewind->count("--to") == 0) {
-      return usage_error("--to is required: trim_horizon, or a time as in 2026-12-24T06:00:00Z");
+      return usage_error("--to is required: trim_horizon, snapshot, or a time as in 2026-12-24T06:00:00Z");
     }
   }
   if (command.from.empty()) return usage_error("the position is empty: give latest, trim_horizon or a time");

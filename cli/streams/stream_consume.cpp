@@ -10,6 +10,7 @@
 #include "cli/client/server.h"
 #include "cli/options/consumer_flags.h"
 #include "cli/server_names.h"
+#include "cli/streams/stream_groups.h"
 #include "consumers/member.h"
 #include "model/outside_text.h"
 #include "os/mutex.h"
@@ -24,7 +25,7 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // threads inherit it; they are waited for below
   const double now = std::chrono::duration<double>(started.time_since_epoch()).count();
   if (!read_start(command.from, now)) {
-    std::fprintf(stderr, "stator: from: '%s' is not latest, trim_horizon or a time\n", command.from.c_str());
+    std::fprintf(stderr, "stator: from: '%s' is not latest, trim_horizon, snapshot or a time\n", command.from.c_str());
     return 1;
   }
   ServiceClient probe(server, Retries::kAlways);
@@ -34,6 +35,7 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
     if (!again.ok() && again.error().status == 0) return print_error(again.error().message);
   }
   const auto start = read_start(command.from, now - probe.measure_clock_lead());
+  const bool from_snapshot = is_snapshot_start(command.from);
   os::Mutex printing;  // orders the writes to standard output
   consumers::MemberServices services;
   services.connect = [&server](std::stop_token stop) {
@@ -46,7 +48,15 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
     std::fwrite(text.data(), 1, text.size(), stdout);
     std::fflush(stdout);
   };
-  consumers::Member member({command.table, command.group, command.group, command.consumer}, *start, std::move(services));
+  // An existing group may be past its snapshot, and then needs no right to Scan.
+  if (from_snapshot) {
+    consumers::GroupTable rows(std::make_unique<ServiceClient>(server), command.table + "/" + command.group);
+    const auto group = rows.read();
+    const auto refusal = group.ok() && group->has_start ? std::nullopt : snapshot_refusal(probe, command.table);
+    if (refusal) return print_error(*refusal);
+  }
+  consumers::Member member({command.table, command.group, command.group, command.consumer, 0, from_snapshot}, *start,
+                           std::move(services));
   if (auto begun = member.begin(); !begun.ok()) {
     return print_error(begun.error());
   }

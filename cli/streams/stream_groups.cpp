@@ -5,15 +5,19 @@
 #include <chrono>
 #include <cstdio>
 #include <memory>
+#include <span>
 
+#include "api/imports/problem.h"
 #include "api/internal/no_stream_message.h"
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "cli/client/server.h"
 #include "cli/options/consumer_flags.h"
 #include "cli/server_names.h"
+#include "client/pager.h"
 #include "consumers/group_metrics.h"
 #include "consumers/group_streams.h"
+#include "consumers/stream_lookahead.h"
 #include "consumers/trigger_list.h"
 #include "consumers/trigger_rules.h"
 #include "os/wall_clock.h"
@@ -54,6 +58,33 @@ void write_group_members(const consumers::GroupHealth& group, api::json::Writer&
   const std::string error = present_group_error(group);
   out.key("last_error").string(error.empty() ? group.problem : error);
   out.key("last_error_at").integer(group.problem_at).key("waits_for").string(group.waits_for);
+  out.key("paused").boolean(group.paused);
+  if (!group.snapshot) return;
+  out.key("snapshot").begin_object().key("finished").boolean(group.snapshot->finished);
+  out.key("delivered").integer(group.snapshot->delivered).key("table_items").integer(group.snapshot->table_items).end_object();
+}
+
+// Lines for what the columns do not show.
+std::string group_remarks(const consumers::GroupHealth& group) {
+  const std::string name = printable(consumers::shown_group(group.group));
+  std::string lines;
+  if (group.paused) lines += name + " is paused; `stator trigger resume " + name + "` continues it\n";
+  if (!group.snapshot || group.snapshot->finished) return lines;
+  const uint64_t total = std::max(group.snapshot->table_items, group.snapshot->delivered);
+  return lines + name + " reads a snapshot: " + imports::counted(group.snapshot->delivered, "item", "items") + " delivered" +
+         (total == 0 ? "" : ", about " + std::to_string(group.snapshot->delivered * 100 / total) + "%") + "\n";
+}
+
+// A user who may not list the triggers is not told.
+void mark_paused_triggers(ServiceClient& client, std::span<consumers::GroupHealth> groups) {
+  const auto is_trigger = [](const consumers::GroupHealth& group) { return consumers::group_kind(group.group) == "trigger"; };
+  if (std::ranges::none_of(groups, is_trigger)) return;
+  const auto triggers = consumers::list_triggers(client);
+  if (!triggers.ok()) return;
+  for (consumers::GroupHealth& group : groups) {
+    const auto trigger = std::ranges::find(*triggers, group.group, consumers::group_name);
+    group.paused = trigger != triggers->end() && trigger->paused;
+  }
 }
 
 // `stator stream groups delete` lists the groups of a table named "delete", if there are any.
@@ -66,6 +97,7 @@ int list_consumer_groups(const StreamCommand& command, ServiceClient& client) {
     groups = consumers::read_groups(client, {});
   }
   if (!groups.ok()) return print_error(groups.error().message);
+  mark_paused_triggers(client, *groups);
   std::fputs((command.pretty ? groups_text(*groups) : groups_json(*groups)).c_str(), stdout);
   return 0;
 }
@@ -92,7 +124,8 @@ model::Result<consumers::GroupRecord, std::string> find_group(const StreamComman
 
 int describe_group(const StreamCommand& command, ServiceClient& client, const consumers::GroupRecord& group) {
   std::vector<consumers::ShardHealth> shards;
-  const consumers::GroupHealth health = consumers::measure_group(client, group, &shards);
+  consumers::GroupHealth health = consumers::measure_group(client, group, &shards);
+  mark_paused_triggers(client, {&health, 1});
   std::string json;
   api::json::Writer out(json);
   out.begin_object();
@@ -130,12 +163,17 @@ int rewind_group(const StreamCommand& command, ServiceClient& client, const cons
   const double local_now = os::system_clock_seconds();
   const double now = local_now - client.measure_clock_lead();
   const auto time = read_start(command.from, now);
-  if (!time) return print_error("to: '" + command.from + "' is not trim_horizon, latest or a time");
+  if (!time) return print_error("to: '" + command.from + "' is not trim_horizon, snapshot, latest or a time");
   if (*time > now) return print_error("to: '" + command.from + "' is in the future");
   auto current = rows.read();
   if (!current.ok()) return print_error(current.error().message);
   current->name = group.name;
-  if (*time > 0 && !command.skip_unread) {
+  const bool to_snapshot = is_snapshot_start(command.from);
+  if (to_snapshot) {
+    if (!std::ranges::all_of(current->rows.members, &consumers::GroupMember::knows_snapshots))
+      return print_error("a member of the group is too old for snapshots: upgrade all nodes and consumers first");
+    if (const auto refusal = snapshot_refusal(client, command.table)) return print_error(*refusal);
+  } else if (*time > 0 && !command.skip_unread) {
     consumers::GroupHealth before = consumers::measure_group(client, *current);
     // Without this right, the measurement leaves out replaced streams that the group has not begun.
     if (const auto streams = consumers::table_streams(client, command.table);
@@ -148,12 +186,14 @@ int rewind_group(const StreamCommand& command, ServiceClient& client, const cons
       return print_error("the group is " + duration(before.lag_seconds) +
                          " behind, so it would skip records that it has not read: give an earlier time, or --skip-unread");
   }
-  const auto done = rows.rewind(*current, *time, now);
+  const auto done = rows.rewind(*current, *time, now, to_snapshot);
   if (!done.ok()) return print_error(done.error().message);
   if (!*done) return print_error("the group has no start any more: it has been deleted, or a member has to repair its rows");
   auto rewound = rows.read();
   if (!rewound.ok()) return print_error("the group has been rewound, but cannot be read: " + rewound.error().message);
   rewound->name = group.name;
+  if (command.pretty && to_snapshot)
+    std::puts("The snapshot replaces any unread records. It does not remove what the handler has and the table lacks.");
   if (command.pretty) std::puts("The group has been rewound. Running members follow after their current events.\n");
   return describe_group(command, client, *rewound);
 }
@@ -186,16 +226,32 @@ int delete_group(const StreamCommand& command, ServiceClient& client, const cons
 
 }  // namespace
 
+std::optional<std::string> snapshot_refusal(client::ClusterApi& client, const std::string& table) {
+  const client::DescribedTable description = client::describe_table(client, table);
+  if (!description.ok()) return description.error().message;
+  if (!description->stream_enabled) return api::no_stream_message(table);
+  const auto refusal = [](const api::ServiceError& error) { return "a snapshot cannot be read: " + error.message; };
+  client::Pager pager(client, "Scan");
+  if (const auto page = pager.next(client::consistent_read_of(table) + R"(,"Limit":1)"); !page.ok()) return refusal(page.error());
+  const auto shards = consumers::list_shards_of(client, description->latest_stream);
+  if (!shards.ok()) return refusal(shards.error());
+  if (shards->empty()) return std::nullopt;
+  const auto end = consumers::lease_at_end(client, shards->back());
+  return end.ok() ? std::nullopt : std::optional(refusal(end.error()));
+}
+
 std::string groups_text(const std::vector<consumers::GroupHealth>& groups) {
   std::vector<std::vector<std::string>> rows = {
       {"GROUP", "TABLE", "MEMBERS", "BEHIND", "LAG", "FAILURES", "GIVEN UP", "GAPS", "KIND", "LAST ERROR"}};
+  std::string remarks;
   for (const consumers::GroupHealth& group : groups) {
+    remarks += group_remarks(group);
     rows.push_back({consumers::shown_group(group.group), group.table, std::to_string(group.members),
                     std::to_string(group.behind) + (group.more ? "+" : ""), duration(group.lag_seconds),
                     std::to_string(group.failures), std::to_string(group.given_up), std::to_string(group.gaps),
                     std::string(consumers::group_kind(group.group)), problem_of(group)});
   }
-  return columns(rows);
+  return columns(rows) + (remarks.empty() ? "" : "\n" + remarks);
 }
 
 std::string groups_json(const std::vector<consumers::GroupHealth>& groups) {

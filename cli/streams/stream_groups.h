@@ -1,6 +1,7 @@
 // `stator stream groups`, and how consumer groups are shown (consumers/group_health.h).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,9 @@ namespace stator::cli {
 
 // Returns the exit code.
 int run_groups(const StreamCommand& command, const Server& server);
+
+// Why the caller cannot have a snapshot of the table, if a small Scan and a look at its stream show a reason.
+std::optional<std::string> snapshot_refusal(client::ClusterApi& client, const std::string& table);
 
 std::string groups_text(const std::vector<consumers::GroupHealth>& groups);
 std::string groups_json(const std::vector<consumers::GroupHealth>& groups);

@@ -15,6 +15,7 @@
 #include "consumers/trigger_list.h"
 #include "consumers/trigger_rules.h"
 #include "consumers/trigger_start.h"
+#include "model/text.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
 
@@ -28,7 +29,9 @@ void print(const std::vector<api::Trigger>& triggers, bool json) {
   std::vector<std::vector<std::string>> rows = {{"TRIGGER", "TABLE", "CALLS"}};
   for (const api::Trigger& one : triggers) {
     text.append(text.size() == 1 ? "" : ",").append(api::trigger_json(one));
-    rows.push_back({one.name, one.table, one.webhook.empty() ? one.command : one.webhook});
+    std::string calls = one.webhook.empty() ? one.command : one.webhook;
+    if (!one.header_names.empty()) calls += " (with " + model::joined(one.header_names, ", ") + ")";
+    rows.push_back({one.name, one.table, calls + (one.paused ? " (paused)" : "")});
   }
   std::fputs((json ? printable_json(text) + "]\n" : columns(rows)).c_str(), stdout);
 }
@@ -63,7 +66,9 @@ int show_status(const Server& server, ServiceClient& client, const TriggerComman
       health.table = one.table;
       health.group = consumers::group_name(one);
       health.unreadable = why_unlisted(server, one);
+      if (one.from_snapshot) health.snapshot.emplace();
     }
+    health.paused = one.paused;
     if (one.adoption == api::kAdoptionRequired) health.unreadable = adoption_text(one);
     if (one.adoption == api::kAdoptionAdvised) print_error("warning: " + adoption_text(one));
     // An earlier version may have accepted what this one refuses.
@@ -85,6 +90,33 @@ std::optional<consumers::GroupRecord> rows_of_trigger(ServiceClient& client, con
   return group == groups->end() ? unstarted : *group;
 }
 
+// Whether the server's response lacks a snapshot or headers that were asked for. A server of 0.2.0 ignores those fields.
+bool ignores_new_settings(const api::Trigger& asked, const std::string& response) {
+  const auto stored = consumers::read_stored_trigger(response);
+  if (!stored.ok()) return false;
+  return asked.from_snapshot != stored->from_snapshot || (asked.headers && asked.headers->size() != stored->header_names.size());
+}
+
+constexpr char kTooOldForSettings[] = "the server is too old for snapshots, headers and pauses of triggers: upgrade it";
+
+std::string trigger_name_json(const std::string& name) {
+  std::string json;
+  api::json::Writer(json).begin_object().key("TriggerName").string(name).end_object();
+  return json;
+}
+
+int pause_or_resume(ServiceClient& client, const TriggerCommand& command) {
+  const bool pauses = command.verb == TriggerVerb::kPause;
+  const std::string request = trigger_name_json(command.trigger.name);
+  const auto done = client.call(pauses ? "PauseTrigger" : "ResumeTrigger", request);
+  if (!done.ok())
+    return report_failure(done.error().type == "UnknownOperationException" ? kTooOldForSettings : done.error().message);
+  if (command.json) return print_json(request);
+  std::printf("trigger %s %s\n", command.trigger.name.c_str(),
+              pauses ? "paused; its records wait as long as the stream keeps them" : "resumed; it continues at its position");
+  return 0;
+}
+
 // An update makes the caller the owner, so an adoption is one that changes nothing else.
 int update_named_trigger(ServiceClient& client, const TriggerCommand& command, std::vector<api::Trigger> triggers) {
   const std::string& name = command.trigger.name;
@@ -97,12 +129,16 @@ int update_named_trigger(ServiceClient& client, const TriggerCommand& command, s
     std::printf("trigger %s needs no adoption\n", name.c_str());
     return 0;
   }
+  const std::string webhook = trigger->webhook;
   for (const auto& change : command.changes) change(*trigger);
+  if (trigger->webhook != webhook && !trigger->header_names.empty() && !trigger->headers)
+    return report_failure("the trigger's headers are not sent to another recipient: give --header again, or --no-header");
   const auto updated = client.call("UpdateTrigger", api::trigger_json(*trigger));
   if (!updated.ok() && updated.error().type == "UnknownOperationException")
     return report_failure("the server does not know this command: it has to be Stator 0.2.0 or later");
   if (!updated.ok()) return report_failure(updated.error().message);
   if (const auto error = consumers::ignored_limit_error(*trigger, *updated)) return report_failure(*error);
+  if (ignores_new_settings(*trigger, *updated)) return report_failure(kTooOldForSettings);
   if (command.json) return print_json(*updated);
   std::printf("trigger %s %s; it continues at its position\n", name.c_str(), adopts ? "adopted" : "updated");
   return 0;
@@ -150,12 +186,17 @@ int run(const TriggerCommand& command) {
     const auto made = client.call("CreateTrigger", api::trigger_json(command.trigger));
     if (!made.ok()) return report_failure(made.error().message);
     if (const auto error = consumers::ignored_limit_error(command.trigger, *made)) return report_failure(*error);
+    if (ignores_new_settings(command.trigger, *made)) {
+      const bool deleted = client.call("DeleteTrigger", trigger_name_json(name)).ok();
+      return report_failure(std::string(kTooOldForSettings) + (deleted ? "" : ", and delete the trigger that it has created"));
+    }
     if (const auto warning = consumers::await_trigger_start(client, *made)) print_error("warning: " + *warning);
-    if (command.json) return print_json(api::trigger_json(command.trigger));
+    if (command.json) return print_json(api::shown_trigger(command.trigger));
     std::printf("trigger %s created; check it with `stator trigger status %s`\n", name.c_str(), name.c_str());
     return 0;
   }
   if (command.verb == TriggerVerb::kDelete) return delete_named_trigger(client, command);
+  if (command.verb == TriggerVerb::kPause || command.verb == TriggerVerb::kResume) return pause_or_resume(client, command);
   auto triggers = consumers::list_triggers(client);
   if (!triggers.ok()) return report_failure(triggers.error().message);
   if (command.verb == TriggerVerb::kUpdate || command.verb == TriggerVerb::kAdopt)

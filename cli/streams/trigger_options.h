@@ -1,4 +1,4 @@
-// `stator trigger ...`: the command line to one plain struct. Pure; errors are one line.
+// `stator trigger ...`: the command line to one plain struct. Pure but for a file of headers; errors are one line.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace stator::cli {
 
-enum class TriggerVerb : uint8_t { kCreate, kUpdate, kAdopt, kDelete, kList, kStatus };
+enum class TriggerVerb : uint8_t { kCreate, kUpdate, kAdopt, kPause, kResume, kDelete, kList, kStatus };
 
 struct TriggerCommand {
   TriggerVerb verb = TriggerVerb::kList;

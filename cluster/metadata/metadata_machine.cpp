@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/internal/trigger_operations.h"
 #include "api/regions/replicated_settings.h"
 #include "cluster/metadata/document_room.h"
 #include "cluster/metadata/entry_room.h"
@@ -165,6 +166,7 @@ api::Evaluation MetadataMachine::evaluate(const Command& command, model::Stamp s
       if (auto allowed = check_effects(newest(), *effects); !allowed.ok()) return std::move(allowed.error());
       if (auto checked = placement_.in_memory ? api::Result<void>() : check_table_encryption(view, *effects); !checked.ok())
         return std::move(checked.error());
+      if (auto known = api::check_trigger_format(*effects, newest().active_version); !known.ok()) return std::move(known.error());
       if (auto agreed = api::check_agreed(view, *effects); !agreed.ok()) return std::move(agreed.error());
     }
     return evaluation;

@@ -120,6 +120,10 @@ api::Trigger updated_trigger(api::Trigger planned, const api::Trigger& stored) {
   // Templates do not give these two, so the user has chosen them.
   planned.timeout_s = stored.timeout_s;
   planned.on_failure = stored.on_failure;
+  // An update does not set these.
+  planned.from_snapshot = stored.from_snapshot;
+  planned.paused = stored.paused;
+  planned.header_names = stored.header_names;
   return planned;
 }
 

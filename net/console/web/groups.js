@@ -13,7 +13,7 @@ const LATE_SECONDS = 60;
 
 /**
  * @typedef {{table: string, group: string, kind: string, rows: Item[], stored?: string, seconds?: number | null,
- *   records?: number | null}} Group
+ *   records?: number | null, paused?: boolean}} Group
  */
 
 /** As shown_group() in consumers/trigger_rules.h. @param {string} stored TABLE/GROUP */
@@ -45,7 +45,7 @@ const gapOf = (what, source) => (source.status === "rejected" ? [`Without ${what
 
 /** Each source may fail, or be closed to the user; the list has what the others tell. @param {string} [only] a table */
 async function readGroups(only) {
-  /** @type {Promise<{Triggers: {TableName: string, TriggerName: string}[]}>} */
+  /** @type {Promise<{Triggers: {TableName: string, TriggerName: string, Paused?: boolean}[]}>} */
   const listed = call("ListTriggers");
   const [rows, lags, triggers] = await Promise.allSettled([readRows(), readLags(), listed]);
   /** @type {Map<string, Group>} */
@@ -66,7 +66,7 @@ async function readGroups(only) {
   }
   for (const lag of lags.status === "fulfilled" ? lags.value : []) Object.assign(find(lag), lag);
   for (const one of triggers.status === "fulfilled" ? triggers.value.Triggers : []) {
-    find({ table: one.TableName, group: one.TriggerName, kind: "trigger" });
+    find({ table: one.TableName, group: one.TriggerName, kind: "trigger" }).paused = one.Paused;
   }
   if (rows.status === "rejected" && !groups.size) throw rows.reason;
   const isDeleted = (/** @type {Group} */ group) => rowOf(group, "generation")?.deletedAt && !rowOf(group, "start");
@@ -92,7 +92,7 @@ function groupCells(found, changed) {
   return [
     button("Details", () => openGroup(found, changed), !found.stored),
     wrapping(h("bdi", {}, group)),
-    badge("plain", kind),
+    found.paused ? badge("warn", `paused ${kind}`) : badge("plain", kind),
     wrapping(h("a", { href: href("streams", table) }, table)),
     count(unknown ? null : members),
     count(records),
