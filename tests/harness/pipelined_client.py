@@ -12,7 +12,8 @@ from harness.request_samples import TAIL
 
 STREAM_OPERATIONS = {"DescribeStream", "GetRecords", "GetShardIterator", "ListStreams"}
 OWN_OPERATIONS = {
-    "BeginLoad", "CancelBackup", "CancelJobs", "CreateTrigger", "DeleteTrigger", "EndLoad", "ListTriggers", "LoadRows", "UpdateTrigger",
+    "BeginLoad", "CancelBackup", "CancelJobs", "CreateTrigger", "DeleteTrigger", "EndLoad", "ListTriggers", "LoadRows", "PauseTrigger",
+    "ResumeTrigger", "UpdateTrigger",
 }
 # Less than a socket's buffer takes: the client never blocks in sending while the server waits for it to read.
 WINDOW_BYTES = 32 * 1024

@@ -15,13 +15,14 @@ class Webhook:
     """Takes events. `answer(event)`: status and body of each answer."""
 
     def __init__(self, answer=lambda event: (200, ""), host="127.0.0.1"):
-        self.events = []
+        self.events, self.headers = [], []
         hook = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
                 event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
                 status, body = answer(event)
+                hook.headers.append(dict(self.headers))
                 hook.events.append((self.path, status, event["Records"]))
                 self.send_response(status)
                 self.end_headers()
