@@ -1,6 +1,7 @@
 """`--from snapshot` and `rewind --to snapshot`: a handler that starts empty ends with an exact copy, and no item goes back."""
 
 import collections
+import itertools
 import json
 import random
 import subprocess
@@ -119,8 +120,10 @@ def test_a_scan_that_outlasts_the_retention_is_a_gap(own_server, tmp_path, copy)
     copy.wait_until_holding()
     client.put_item(TableName=table, Item=version("k1", 1))
 
+    turns = itertools.count()
+
     def is_trimmed():
-        client.put_item(TableName=table, Item=version("other", random.getrandbits(60)))
+        client.put_item(TableName=table, Item=version("other", next(turns)))
         return status(server)["gaps"]
 
     wait_until(is_trimmed, "the gap is reported", interval=0.3)

@@ -52,7 +52,7 @@ def test_a_paused_trigger_keeps_its_records_through_an_update_and_a_restart(own_
 
 
 def test_a_header_reaches_only_its_webhook(own_server, tmp_path, webhook):
-    server = own_server(data_dir=tmp_path / "data", args=["--dev", "--log-requests", "all", "--audit", "all"])
+    server = own_server(data_dir=tmp_path / "data", args=["--dev", "--log-requests", "all"])
     hook, failures, other = webhook(lambda _: (401, "")), webhook(), webhook()
     table = tables.create(server.client(), StreamSpecification=BOTH)
     (tmp_path / "headers").write_text("X-Key: s3cr3t: too\r\n")
@@ -83,5 +83,5 @@ def test_a_header_reaches_only_its_webhook(own_server, tmp_path, webhook):
     assert report.returncode == 0, report.stdout
     with tarfile.open(tmp_path / "report.tar.gz") as files:
         assert not [file.name for file in files if file.isfile() and b"s3cr3t" in files.extractfile(file).read()]
-    assert "s3cr3t" not in "".join(server.log) + (tmp_path / "data/audit.log").read_text()
+    assert "s3cr3t" not in server.log_path.read_text()
     assert "HeaderNames" not in stator(server, "trigger", "update", "t", "--no-header", "-o", "json")

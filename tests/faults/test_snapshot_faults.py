@@ -35,6 +35,9 @@ class RandomWrites(Workload):
                     client.update_item(TableName=self.table, Key=key, UpdateExpression="ADD v :one", ExpressionAttributeValues={":one": {"N": "1"}})
                 self.responses += 1
 
+    def check(self):
+        """The copy is compared with the table instead."""
+
 
 @pytest.fixture
 def copy():
@@ -70,7 +73,7 @@ def test_a_copy_is_exact_after_splits_and_kills_on_a_secured_cluster(request, tm
             for turn in range(3):
                 copy.wait_until_holding()
                 writes.wait_for_progress()
-                split = nodes.administer("cluster", "split", table)
+                split = commands.run("cluster", "split", table, "--peers", nodes.peers, "--certs", nodes.secrets)
                 assert split.returncode == 0, split.stdout
                 writes.wait_for_progress()
                 if turn == 1:
