@@ -83,7 +83,7 @@ def test_a_copy_is_exact_after_splits_and_kills_on_a_secured_cluster(request, tm
                     nodes.kill(number := reading_node())
                     nodes.restart(number)
                 copy.allow(30)
-                nodes.wait_until_healthy()
+                nodes.wait_until_whole()
             copy.allow()
             wait_until(lambda: not is_of_snapshot(copy.records()[-1]), "the stream follows")
         copy.wait_until_equal(items_of(nodes.client(), table))
