@@ -20,6 +20,8 @@ ITEMS = 9000
 
 
 class RandomWrites(Workload):
+    pause_s = 0.1  # the cluster is whole only at a moment at which no replica lags
+
     def __init__(self, cluster, table):
         super().__init__(cluster, table)
         for number in cluster.numbers:
@@ -115,7 +117,7 @@ def test_they_are_refused_until_an_upgrade_is_finalized(request, tmp_path, copy)
             nodes.restart(number)
             nodes.wait_until_whole()
         assert all("finalize-version" in stator(*words) for words in new)
-        finalized = commands.run("cluster", "finalize-version", "--admin", nodes.endpoint(1, "admin_port"))
-        assert finalized.returncode == 0, finalized.stdout
+        finalize = ["cluster", "finalize-version", "--peers", ",".join(place.link_address for place in nodes.places)]
+        wait_until(lambda: commands.run(*finalize).returncode == 0, "the upgrade is finalized", interval=0.3)
         assert "created" in stator(*new[0])
         copy.wait_until_equal(items_of(nodes.client(), table))
