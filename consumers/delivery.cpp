@@ -159,6 +159,21 @@ std::string without_address(std::string problem, const net::HttpEndpoint& webhoo
   return problem;
 }
 
+// A handler's error may quote the header that it rejects, or only the token behind a scheme such as Bearer.
+std::string without_header_values(std::string problem, const net::HttpClient::Headers& headers) {
+  constexpr size_t kSecretBytesMin = 6;  // shorter values would match ordinary words and numbers
+  constexpr std::string_view kStandIn = "(hidden)";
+  for (const auto& [name, value] : headers) {
+    const std::string_view whole = value;
+    for (const std::string_view secret : {whole, whole.substr(whole.rfind(' ') + 1)}) {
+      if (secret.size() < kSecretBytesMin) continue;
+      for (size_t at = problem.find(secret); at != std::string::npos; at = problem.find(secret, at + kStandIn.size()))
+        problem.replace(at, secret.size(), kStandIn);
+    }
+  }
+  return problem;
+}
+
 }  // namespace
 
 Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook, const std::string& event,
@@ -172,7 +187,7 @@ Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook
   const auto failure = webhook_failure(*reply);
   delivery.taken = !failure;
   delivery.status = reply->status;
-  delivery.problem = failure.value_or("");
+  delivery.problem = without_header_values(failure.value_or(""), headers);
   delivery.said = std::move(reply->body);
   return delivery;
 }

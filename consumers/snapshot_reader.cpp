@@ -2,6 +2,7 @@
 #include "consumers/snapshot_reader.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "api/internal/no_stream_message.h"
@@ -59,7 +60,18 @@ SnapshotReader::Done SnapshotReader::fix_position(const std::string& stream_arn)
   if (!std::ranges::contains(listed->shards, stream_arn, &ListedShard::stream))
     return model::Failure(ServiceError{"UnknownError", "the table's stream is not listed yet"});
   std::vector<ShardLease> leases;
+  std::set<std::string> unskipped;  // shards whose children are read from their beginning
   for (const ListedShard& shard : listed->shards) {
+    // If the snapshot's own row was lost, the handler has records already, and a later position would skip deletions.
+    const auto earlier = std::ranges::find(group->rows.leases, shard.id, &ShardLease::shard);
+    const bool has_lease = earlier != group->rows.leases.end();
+    const bool was_skipped = has_lease && earlier->over() && earlier->iterator.empty();
+    const bool has_position = has_lease && !earlier->place.empty() && !was_skipped;
+    if (shard.stream == stream_arn && (has_position || (unskipped.contains(shard.parent) && !was_skipped))) {
+      unskipped.insert(shard.id);
+      if (has_lease) leases.push_back(*earlier);
+      continue;
+    }
     if (shard.stream != stream_arn || shard.ended != 0) {
       leases.push_back({shard.id, shard.stream, {}, 0, std::string(ShardLease::kOver)});
       continue;

@@ -173,6 +173,8 @@ int rewind_group(const StreamCommand& command, ServiceClient& client, const cons
     if (!std::ranges::all_of(current->rows.members, &consumers::GroupMember::knows_snapshots))
       return print_error("a member of the group is too old for snapshots: upgrade all nodes and consumers first");
     if (const auto refusal = snapshot_refusal(client, command.table)) return print_error(*refusal);
+  } else if (current->rows.awaits_snapshot() && !command.skip_unread) {
+    return print_error("the group has not finished its snapshot, so it would skip items: give --to snapshot, or --skip-unread");
   } else if (*time > 0 && !command.skip_unread) {
     consumers::GroupHealth before = consumers::measure_group(client, *current);
     // Without this right, the measurement leaves out replaced streams that the group has not begun.

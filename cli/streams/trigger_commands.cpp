@@ -2,8 +2,11 @@
 #include "cli/streams/trigger_commands.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <memory>
+#include <thread>
+#include <utility>
 
 #include "api/imports/problem.h"
 #include "api/internal/adoption.h"
@@ -105,12 +108,44 @@ std::string trigger_name_json(const std::string& name) {
   return json;
 }
 
-int pause_or_resume(ServiceClient& client, const TriggerCommand& command) {
+// A member gives its shards up after its last call. The call of a member that is gone ends with its timeout.
+bool may_be_calling(const consumers::GroupRows& rows, std::chrono::seconds since_pause) {
+  const auto is_in_use = [&](const consumers::ShardLease& lease) {
+    if (lease.over() || lease.owner.empty()) return false;
+    return rows.has_member(lease.owner) || std::cmp_less(since_pause.count(), lease.busy_seconds);
+  };
+  return std::ranges::any_of(rows.leases, is_in_use) || std::ranges::any_of(rows.outdated_leases, is_in_use);
+}
+
+// Users empty the handler's copy after a pause, and a late event would put items back. Returns why one may still come.
+std::optional<std::string> await_last_calls(const Server& server, ServiceClient& client, const std::string& name) {
+  constexpr std::chrono::milliseconds kPollInterval{200};
+  constexpr std::chrono::seconds kSilentWait{3};
+  constexpr std::chrono::seconds kTimeToLeave{30};
+  const auto paused_at = std::chrono::steady_clock::now();
+  const auto triggers = consumers::list_triggers(client);
+  if (!triggers.ok()) return triggers.error().message;
+  const auto trigger = std::ranges::find(*triggers, name, &api::Trigger::name);
+  if (trigger == triggers->end()) return "the trigger is not listed";
+  consumers::GroupTable table(std::make_unique<ServiceClient>(server), trigger->table + "/" + consumers::group_name(*trigger));
+  for (bool announced = false;; std::this_thread::sleep_for(kPollInterval)) {
+    const auto waited = std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - paused_at);
+    const auto group = table.read();
+    if (!group.ok() && group.error().type != "ResourceNotFoundException") return group.error().message;
+    if (!group.ok() || !may_be_calling(group->rows, waited)) return std::nullopt;
+    if (waited > std::chrono::seconds(trigger->timeout_s) + kTimeToLeave) return "a node has not stopped the trigger";
+    if (waited >= kSilentWait && !std::exchange(announced, true)) print_error("waiting for the trigger's last calls to end");
+  }
+}
+
+int pause_or_resume(const Server& server, ServiceClient& client, const TriggerCommand& command) {
   const bool pauses = command.verb == TriggerVerb::kPause;
   const std::string request = trigger_name_json(command.trigger.name);
   const auto done = client.call(pauses ? "PauseTrigger" : "ResumeTrigger", request);
   if (!done.ok())
     return report_failure(done.error().type == "UnknownOperationException" ? kTooOldForSettings : done.error().message);
+  if (const auto doubt = pauses ? await_last_calls(server, client, command.trigger.name) : std::nullopt)
+    print_error("warning: a call may still be under way: " + *doubt);
   if (command.json) return print_json(request);
   std::printf("trigger %s %s\n", command.trigger.name.c_str(),
               pauses ? "paused; its records wait as long as the stream keeps them" : "resumed; it continues at its position");
@@ -170,8 +205,10 @@ int delete_named_trigger(ServiceClient& client, const TriggerCommand& command) {
   if (backlog)
     unread = (backlog->more ? "at least " : "") + imports::counted(backlog->behind, "record was", "records were") + " unread";
   std::printf("trigger %s deleted; %s\n", name.c_str(), unread.c_str());
-  if (backlog && backlog->behind != 0)
-    std::puts("A new trigger receives them with --from trim_horizon. To change a trigger, use `stator trigger update`.");
+  if (backlog && backlog->behind != 0) {
+    std::printf("A new trigger receives them with --from %s. To change a trigger, use `stator trigger update`.\n",
+                backlog->snapshot && !backlog->snapshot->finished ? "snapshot" : "trim_horizon");
+  }
   return 0;
 }
 
@@ -196,7 +233,8 @@ int run(const TriggerCommand& command) {
     return 0;
   }
   if (command.verb == TriggerVerb::kDelete) return delete_named_trigger(client, command);
-  if (command.verb == TriggerVerb::kPause || command.verb == TriggerVerb::kResume) return pause_or_resume(client, command);
+  if (command.verb == TriggerVerb::kPause || command.verb == TriggerVerb::kResume)
+    return pause_or_resume(*server, client, command);
   auto triggers = consumers::list_triggers(client);
   if (!triggers.ok()) return report_failure(triggers.error().message);
   if (command.verb == TriggerVerb::kUpdate || command.verb == TriggerVerb::kAdopt)

@@ -139,7 +139,13 @@ model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<st
     add_output_option(*verb, command.json);
     add_service_options(*verb, command.service);
   }
-  if (auto stopped = parse_options(app, arguments)) return model::Failure(std::move(*stopped));
+  if (auto stopped = parse_options(app, arguments)) {
+    // The usual message quotes the word, which may be the rest of a header.
+    const bool has_header = create->count("--header") + update->count("--header") != 0;
+    if (const auto extra = app.remaining(true); has_header && !extra.empty() && !extra.front().starts_with('-'))
+      return usage_error("unexpected argument; put a header in quotes, as in --header 'NAME: VALUE'");
+    return model::Failure(std::move(*stopped));
+  }
   command.verb = create->parsed()   ? TriggerVerb::kCreate
                  : update->parsed() ? TriggerVerb::kUpdate
                  : adopt->parsed()  ? TriggerVerb::kAdopt

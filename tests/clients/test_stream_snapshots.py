@@ -111,6 +111,32 @@ def test_a_group_begins_with_a_snapshot_and_is_rewound_to_one(own_server, copy):
     assert scanned == written
 
 
+def test_the_rest_of_a_snapshot_is_not_skipped_silently(own_server, copy):
+    server = own_server()
+    table = filled(server.client(), 5)
+    copy.allow(0)
+    stator(server, "trigger", "create", table, "--webhook", copy.url, "--from", "snapshot")
+    copy.wait_until_holding()
+    for position in ("trim_horizon", "2020-01-01T00:00:00Z"):
+        assert "--skip-unread" in stator(server, "stream", "groups", "rewind", table, table, "--to", position, code=1)
+    assert "--from snapshot" in stator(server, "trigger", "delete", table)
+    copy.allow()
+
+
+def test_no_deletion_is_skipped_if_the_row_of_a_snapshot_is_lost(own_server, copy):
+    server = own_server()
+    client = server.client()
+    table = filled(client, 5)
+    stator(server, "trigger", "create", table, "--webhook", copy.url, "--from", "snapshot")
+    copy.wait_until_equal(items_of(client, table))
+    stator(server, "trigger", "pause", table)
+    client.delete_item(TableName=table, Key={"pk": {"S": "k1"}})
+    (row,) = [row for row in tables.scan_all(client, "stator-consumer-groups") if row["row"]["S"] == "snapshot"]
+    client.delete_item(TableName="stator-consumer-groups", Key={"group": row["group"], "row": row["row"]})
+    stator(server, "trigger", "resume", table)
+    copy.wait_until_equal(items_of(client, table))
+
+
 def test_a_scan_that_outlasts_the_retention_is_a_gap(own_server, tmp_path, copy):
     server = own_server(data_dir=tmp_path / "data", args=["--stream-retention", "1"])
     client = server.client()

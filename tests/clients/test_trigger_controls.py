@@ -2,10 +2,12 @@
 
 import contextlib
 import json
+import subprocess
 import tarfile
 
 import pytest
 from harness import commands, raw_http, tables
+from harness.snapshot_copy import Copy
 from harness.stream_writers import BOTH
 from harness.waiting import wait_until
 from harness.webhook import Webhook
@@ -51,9 +53,25 @@ def test_a_paused_trigger_keeps_its_records_through_an_update_and_a_restart(own_
     assert "not found" in stator(server, "trigger", "pause", "absent", code=1)
 
 
+def test_a_pause_waits_for_the_call_that_is_under_way(own_server):
+    server = own_server()
+    table = tables.create(server.client(), StreamSpecification=BOTH)
+    with contextlib.closing(Copy(allowed=0)) as copy:
+        stator(server, "trigger", "create", table, "--webhook", copy.url)
+        put(server, table, "a")
+        copy.wait_until_holding()
+        words = [server.binary, "trigger", "pause", table, "--endpoint", server.endpoint]
+        with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as pause:
+            first = pause.stdout.readline()
+            copy.allow()
+            assert "waiting" in first
+            assert pause.stdout.read().startswith(f"trigger {table} paused") and copy.names() == ["a"]
+
+
 def test_a_header_reaches_only_its_webhook(own_server, tmp_path, webhook):
     server = own_server(data_dir=tmp_path / "data", args=["--dev", "--log-requests", "all"])
-    hook, failures, other = webhook(lambda _: (401, "")), webhook(), webhook()
+    rejection = json.dumps({"errorType": SECRET.split()[1], "errorMessage": f"{SECRET} is wrong"})
+    hook, failures, other = webhook(lambda _: (401, rejection)), webhook(), webhook()
     table = tables.create(server.client(), StreamSpecification=BOTH)
     (tmp_path / "headers").write_text("X-Key: s3cr3t: too\r\n")
     options = ["--header", f"Authorization: {SECRET}", "--header", f"@{tmp_path}/headers", "--on-failure", failures.url, "--retries", "0"]
@@ -68,6 +86,7 @@ def test_a_header_reaches_only_its_webhook(own_server, tmp_path, webhook):
 
     for wrong in (SECRET, f"{SECRET}: x", f"Host: {SECRET}", f"A: {SECRET}\r\nB: 1", f"A: {SECRET * 500}", "A:", "", "@/absent/file"):
         assert "header" in stator(server, "trigger", "update", "t", "--header", wrong, code=2)
+    assert "quotes" in stator(server, "trigger", "update", "t", "--header", "X-Key:", "s3cr3t", code=2)
     update = {"TriggerName": "t", "TableName": table, "Webhook": other.url}
     for wrong in ({"A": SECRET + "\n"}, {"A": [SECRET]}, SECRET):
         refused = raw_http.call(server.port, "", update | {"Headers": wrong}, X_Amz_Target="Stator_20261224.UpdateTrigger")
