@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "api/partiql/nodes.h"
 #include "api/partiql/parser.h"
 #include "client/pager.h"
+#include "model/key.h"
 #include "model/text.h"
 
 namespace stator::cli {
@@ -129,6 +131,49 @@ bool is_repeatable_update(const expressions::Update& update) {
   });
 }
 
+// The attributes of a WHERE, by whether an item that lacks one matches for that reason: `a <> b` is true if there is no `b`.
+struct ComparedAttributes {
+  std::set<std::string> excluding;
+  std::set<std::string> others;
+
+  void add(const expressions::ConditionNode& node, bool negated) {
+    using Kind = expressions::ConditionNode::Kind;
+    for (const expressions::ConditionNode& child : node.children) add(child, negated != (node.kind == Kind::kNot));
+    const bool excludes = negated != (node.kind == Kind::kCompare && node.comparator == expressions::Comparator::kNotEqual);
+    const auto& terms = node.kind == Kind::kFunction ? node.operands.front().function()->arguments : node.operands;
+    bool follows_subject = false;
+    for (const expressions::Operand& term : terms) {
+      if (const auto* place = term.path()) {
+        const bool may_be_text = excludes && follows_subject && place->path.elements().empty();
+        (may_be_text ? excluding : others).insert(place->path.attribute());
+      }
+      follows_subject = follows_subject || term.value() == nullptr;
+    }
+  }
+};
+
+// `DELETE FROM Music WHERE Genre <> "rock"` would delete every item.
+BulkResult<> refuse_text_in_double_quotes(const partiql::Statement& statement, const std::string& text) {
+  ComparedAttributes compared;
+  if (statement.where) compared.add(*statement.where, false);
+  if (statement.update) compared.others.insert_range(statement.update->mentioned_attributes());
+  for (const std::string& name : compared.excluding) {
+    const std::string quoted = '"' + name + '"';
+    if (compared.others.contains(name) || !text.contains(quoted)) continue;
+    return model::Failure("the comparison with " + quoted + " is true of every item that has no such attribute; write '" + name +
+                          "' for text, or say whether " + quoted + " IS MISSING or IS NOT MISSING");
+  }
+  return {};
+}
+
+// The server would refuse only the Query for this key, after the items of the earlier ones have been written.
+BulkResult<> check_bulk_partition_key(const model::AttributeValue& value, const imports::KeyColumn& key) {
+  model::Item item;
+  item.set(key.name, value);
+  if (model::item_key({key, std::nullopt}, item)) return {};
+  return model::Failure("a value for the key " + key.name + " has the wrong type, is empty or is too long");
+}
+
 // Returns nothing if the whole table has to be scanned. No two of them have the same partition key.
 std::vector<partiql::KeyedRead> bulk_queries(const expressions::ConditionNode& where, const std::vector<std::string>& names) {
   expressions::KeyAttributes keys{{{names.front(), {}}}, {}};
@@ -195,6 +240,7 @@ BulkResult<partiql::Statement> parse_bulk_statement(const std::string& text) {
     return model::Failure(std::string("--all is only for UPDATE and DELETE"));
   if (statement->returning != partiql::Returning::kNothing)
     return model::Failure(std::string("--all prints only counts; leave out RETURNING, and use SELECT to see the items"));
+  if (auto checked = refuse_text_in_double_quotes(*statement, text); !checked) return model::Failure(checked.error());
   return statement;
 }
 
@@ -210,6 +256,10 @@ BulkResult<BulkPlan> plan_bulk_statement(const partiql::Statement& statement, co
   if (statement.where) {
     plan.where = partiql::condition(statement.where);
     reads = bulk_queries(*statement.where, plan.keys);
+  }
+  for (const partiql::KeyedRead& read : reads | std::views::drop(1)) {
+    if (auto checked = check_bulk_partition_key(read.partition_key->operand, keys.front()); !checked)
+      return model::Failure(checked.error());
   }
   plan.scans = reads.empty();
   if (reads.empty()) reads.emplace_back();

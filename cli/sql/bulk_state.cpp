@@ -13,6 +13,7 @@
 
 #include "api/json_fields.h"
 #include "cli/cluster/local/cluster_process.h"
+#include "model/digest.h"
 #include "os/durable_file.h"
 #include "server/settings/aws_settings.h"
 
@@ -22,6 +23,9 @@ namespace {
 constexpr uint64_t kBulkStateFormat = 1;
 constexpr std::string_view kBeforeBulkOutcomes = R"({"outcomes":")";
 constexpr char kBulkWaiting = std::to_underlying(BulkOutcome::kWaiting);
+constexpr size_t kBulkAppliedJobsMax = 1000;
+
+std::string bulk_job_digest(const std::string& job) { return model::hex_of(model::view_of(model::sha256({job}))) + " "; }
 
 std::string encode_bulk_progress(const BulkProgress& progress, bool is_last) {
   std::string text;
@@ -44,7 +48,7 @@ std::string encode_bulk_progress(const BulkProgress& progress, bool is_last) {
   number("refused", progress.refused);
   list("unknown", progress.unknown);
   list("keys", progress.keys);
-  out.end_object();
+  out.key("applied").string(progress.applied).end_object();
   return text + "\n";
 }
 
@@ -68,7 +72,7 @@ std::optional<BulkProgress> decode_bulk_progress(const std::string& text) {
   };
   BulkProgress progress{words("statement"), words("job"),      number("reads_done"), words("after"),    flag("finished"),
                         number("read"),     number("matched"), number("changed"),    number("skipped"), number("refused"),
-                        list("unknown"),    list("keys"),      words("outcomes")};
+                        list("unknown"),    list("keys"),      words("outcomes"),    words("applied")};
   const std::string boot = words("boot_id");
   if (!flag("stopped") && (boot.empty() || boot != boot_id()))
     std::ranges::replace(progress.outcomes, kBulkWaiting, std::to_underlying(BulkOutcome::kSent));
@@ -119,9 +123,18 @@ BulkResult<> BulkState::open(const std::string& statement, const std::string& jo
   if (!saved) return refuse("is not a state file that this release can read");
   if (saved->job == job) {
     progress_ = std::move(*saved);
+  } else if (saved->applied.contains(bulk_job_digest(job))) {
+    return model::Failure("this statement has already been applied, and nothing was written now; to apply it again, " +
+                          (saved->job.empty() || saved->finished ? "delete " + path_ : "name another file with --state-file"));
   } else if (!saved->finished && saved->may_have_written()) {
     return model::Failure(path_ + " holds an unfinished statement, or one for another table of this name: " + saved->statement +
                           ". Finish that, delete the file to abandon it, or name another file with --state-file");
+  } else {
+    // A script with several statements may be run again from its start.
+    std::string& applied = progress_.applied = std::move(saved->applied);
+    const std::string last = bulk_job_digest(saved->job);
+    if (saved->may_have_written()) applied += last;
+    if (applied.size() > kBulkAppliedJobsMax * last.size()) applied.erase(0, last.size());
   }
   progress_.statement = statement;
   progress_.job = job;
@@ -148,6 +161,16 @@ BulkResult<> BulkState::mark(size_t index, BulkOutcome outcome) {
   return model::Failure(path_ + " cannot be written: " + error.message());
 }
 
-void BulkState::remove() const { ::unlink(real_path_.c_str()); }
+void BulkState::remove() {
+  if (progress_.applied.empty()) {
+    ::unlink(real_path_.c_str());
+    return;
+  }
+  BulkProgress earlier_jobs;
+  earlier_jobs.applied = progress_.applied;
+  std::swap(progress_, earlier_jobs);
+  (void)save(true);  // after a failure, the old file still has them
+  std::swap(progress_, earlier_jobs);
+}
 
 }  // namespace stator::cli

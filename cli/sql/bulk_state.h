@@ -38,6 +38,7 @@ struct BulkProgress {
   std::vector<std::string> unknown;  // keys, as JSON
   std::vector<std::string> keys;
   std::string outcomes;  // a BulkOutcome for each of `keys`
+  std::string applied;   // digests of the earlier jobs that must not run again, the oldest first
 
   // Counts the outcomes, and leaves only the keys that are still to be written.
   void settle(bool is_repeatable);
@@ -48,13 +49,15 @@ class BulkState {
  public:
   explicit BulkState(std::string path) : path_(std::move(path)) {}
 
-  // Locks the file against other processes, and reads it. Refuses it if it holds another job that is half done.
+  // Locks the file against other processes, and reads it. Refuses it if it holds another job that is half done,
+  // or if this job was applied before that one.
   BulkResult<> open(const std::string& statement, const std::string& job);
   // Replaces the file durably. `is_last` promises that nothing is sent afterwards.
   BulkResult<> save(bool is_last);
   // REQUIRES: the keys have not changed since save(). Threads may mark different keys at once.
   BulkResult<> mark(size_t index, BulkOutcome outcome);
-  void remove() const;
+  // Forgets the job. The file goes too, unless it records earlier ones.
+  void remove();
 
   BulkProgress& progress() { return progress_; }
   const std::string& path() const { return path_; }

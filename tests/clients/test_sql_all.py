@@ -130,6 +130,7 @@ def test_the_result_is_that_of_a_statement_for_each_item(client, commands, proxy
             assert commands.counts(proxy.endpoint, statement)["changed"] == matched
             actual, expected = (sorted(tables.scan_all(client, name, ConsistentRead=True), key=str) for name in (table, model))
             assert actual == expected, statement
+        commands.state.unlink()
         assert commands.run(proxy.endpoint, f'DELETE FROM "{table}"').stdout == f"{len(actual)} items deleted, of {len(actual)} read\n"
         assert tables.scan_all(client, table, ConsistentRead=True) == [] and not commands.state.exists()
 
@@ -284,6 +285,18 @@ def test_a_refused_item_is_named_and_a_denial_stops_the_run(client, table, comma
     assert "refused: pk = '\\x1b[2J'" in done.stderr
 
 
+def test_a_script_that_is_run_again_repeats_no_increment(server, client, table, commands):
+    """The file used to record only the last statement."""
+    increment = fill(client, table, 2)
+    script = [increment, increment + "0", f'UPDATE "{table}" SET "a" = "n" WHERE "a" <> "n"', f'DELETE FROM "{table}" WHERE pk = 1']
+    assert [commands.run(server.endpoint, statement).returncode for statement in script] == [0, 0, 0, 1]
+    again = [commands.run(server.endpoint, statement) for statement in script]
+    assert ["already been applied" in done.stderr for done in again] == [True, True, False, False]
+    assert counters(client, table) == {"0": 11, "1": 11}
+    commands.state.unlink()
+    assert commands.counts(server.endpoint, increment)["changed"] == 2
+
+
 def test_mistakes_change_nothing(server, client, table, commands):
     statement = fill(client, table, 1)
     (commands.folder / "other.json").write_text('{"a": 1}')
@@ -294,6 +307,11 @@ def test_mistakes_change_nothing(server, client, table, commands):
         ([f"UPDATE \"{table}\" SET pk = 'a'"], "part of the table's key"),
         ([f"{statement} LIMIT 1"], "LIMIT"),
         ([f"{statement} WHERE pk = 1"], "does not match schema type\n"),
+        ([f"{statement} WHERE pk IN ('0', 1)"], "a value for the key pk"),
+        ([f"{statement} WHERE pk IN ('0', '')"], "a value for the key pk"),
+        ([f'DELETE FROM "{table}" WHERE pk <> "keep"'], "write 'keep' for text"),
+        ([f'DELETE FROM "{table}" WHERE pk NOT IN ("keep", "this")'], "write 'keep' for text"),
+        ([f'DELETE FROM "{table}" WHERE NOT begins_with(pk, "keep")'], "write 'keep' for text"),
         (["DELETE FROM Absent"], "Absent"),
         ([], "needs one UPDATE or DELETE"),
         ([statement, "--rate", "0"], "--rate"),
