@@ -349,9 +349,13 @@ void name_tables_deleted_since(const Sources& sources, const Wanted& wanted, Cho
   }
   for (const Source& one : sources) {
     if (time < one.table.created || time >= one.table_ended || !considered.insert(one.table.uuid).second) continue;
+    const auto timeline = std::ranges::find_if(sources, [&](const Source& other) {
+      return other.table.uuid == one.table.uuid && !other.recovery.empty() && has_begun_at(other, time) && time <= other.latest;
+    });
     chosen.problems.push_back("Table '" + one.table.name + "' existed at that time, and is left out: it was deleted at " +
                               text_of(one.table_ended) + " (UTC), and its final backup (" + one.id +
-                              ") has the changes until then");
+                              ") has the changes until then" +
+                              (timeline == sources.end() ? "" : ". To restore it as of that time, give --id " + timeline->id));
   }
 }
 

@@ -137,6 +137,11 @@ def test_a_deleted_table_keeps_its_history_within_its_period(own_server, tmp_pat
     advice = stator("backup", "restore", TABLE, TABLE, "--at", before, *server, code=1).stderr
     stator(*re.search(r"`stator (restore .*?)`", advice)[1].replace("ARCHIVE", str(site.archive)).split(), *server)
     assert site.keys(TABLE) == ["a"]
+    site.client.delete_table(TableName=TABLE)
+    everything = ["restore", "--from", site.archive, "--all", "--at", before, *server]
+    stator(*everything, *re.search(r"give (--id \S+)", stator(*everything, code=1).stderr)[1].split())
+    assert site.keys(TABLE) == ["a"]
+    site.client.update_continuous_backups(TableName=TABLE, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": False})
     site.server.stop()
     clock.set(f"+{days * DAY_S + (7200 if days == 1 else 60)}")
     site.start()
