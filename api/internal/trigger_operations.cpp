@@ -154,12 +154,13 @@ Evaluation evaluate_delete_trigger(const TableView& tables, const Request& reque
   return effects;
 }
 
+template <bool kPaused>
 Evaluation evaluate_pause(const TableView& tables, const Request& request, model::Stamp) {
   const model::DocumentId id = document_of(trigger_of(request));
   const std::string* document = tables.document(id);
   auto trigger = document ? decode_trigger(*document) : std::nullopt;
   if (!trigger) return resource_not_found("Trigger: " + id.name + " not found").error;
-  trigger->paused = request.operation == &kPauseTrigger;
+  trigger->paused = kPaused;
   Effects effects;
   effects.answer = StaticAnswer{"{}"};
   effects.documents.push_back({id, trigger_json(*trigger)});
@@ -198,8 +199,9 @@ constinit const RecordOperation kUpdateTrigger("UpdateTrigger", kTriggerShape, t
                                                evaluate_update_trigger);
 constinit const RecordOperation kDeleteTrigger("DeleteTrigger", kDeleteTriggerInput, true, read_trigger_name,
                                                evaluate_delete_trigger);
-constinit const RecordOperation kPauseTrigger("PauseTrigger", kDeleteTriggerInput, true, read_trigger_name, evaluate_pause);
-constinit const RecordOperation kResumeTrigger("ResumeTrigger", kDeleteTriggerInput, true, read_trigger_name, evaluate_pause);
+constinit const RecordOperation kPauseTrigger("PauseTrigger", kDeleteTriggerInput, true, read_trigger_name, evaluate_pause<true>);
+constinit const RecordOperation kResumeTrigger("ResumeTrigger", kDeleteTriggerInput, true, read_trigger_name,
+                                               evaluate_pause<false>);
 constinit const RecordOperation kListTriggers("ListTriggers", kListTriggersInput, false, read_list_triggers,
                                               evaluate_list_triggers);
 

@@ -61,7 +61,7 @@ class ItemReverter {
     api::json::Writer(key).item(reversal_key(scope_.table.key, write));
     auto items = read_current_items(client_, scope_.table, {key});
     if (!items) return model::Failure(items.error());
-    return judge_reversal(scope_, write, items->empty() ? ItemVersion() : std::move(items->begin()->second));
+    return judge_reversal(scope_, write, items->empty() ? ItemVersion() : items->begin()->second);
   }
 
   // Puts the item back if it gained an attribute between the read and the deletion.

@@ -3,8 +3,9 @@
 
 #include <algorithm>
 
-#include "api/operations/items/search_vectors.h"
+#include "api/operations/items/page_operation.h"
 #include "api/partiql/request.h"
+#include "api/registry/operation_properties.h"
 #include "api/throttling.h"
 #include "model/assert.h"
 #include "monitoring/request_exception.h"
@@ -77,7 +78,7 @@ std::string index_of_request(const api::Request* request) {
 // A search of vectors does not count what it reads.
 std::optional<PageCounts> page_counts_of(const CallOutcome& outcome) {
   const auto* page = std::get_if<api::PageAnswer>(outcome.answer);
-  if (page == nullptr || outcome.request->operation == &api::kSearchVectors) return std::nullopt;
+  if (page == nullptr || api::properties_of(*outcome.request->operation).work == model::WorkClass::kSearch) return std::nullopt;
   return PageCounts{page->scanned_count, page->count};
 }
 

@@ -15,6 +15,7 @@ SHARED_REQUESTS = {
     "BatchRequest",
     "ClockedRequest",
     "LocalRequest",
+    "PageRequest",
     "ResourcePolicyRequest",
     "StatementListRequest",
     "StatementRequest",
