@@ -27,6 +27,10 @@
 namespace stator::os {
 
 class STATOR_THREAD_ANNOTATION(capability("mutex")) Mutex {
+ public:
+  // Whether another thread holds it at this moment. For a caller that would rather not wait. REQUIRES: this thread does not.
+  bool is_taken() { return !std::unique_lock(native_, std::try_to_lock).owns_lock(); }
+
  private:
   friend class MutexLock;
   friend class MutexUnlock;

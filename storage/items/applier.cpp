@@ -81,6 +81,7 @@ bool Applier::try_apply_now(ApplyBatch& batch, Result<void>& outcome) {
   for (const LogKeeper* keeper : keepers_) {
     if (keeper->would_write(batch)) return false;
   }
+  if (items_.has_other_writer()) return false;
   const auto begin = std::chrono::steady_clock::now();
   {
     std::lock_guard lock(mutex_);

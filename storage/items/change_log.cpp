@@ -53,6 +53,7 @@ Result<void> ChangeLog::keep(std::span<const ApplyBatch> batches) {
 
 bool ChangeLog::would_write(const ApplyBatch& batch) const {
   if (batch.entries.empty()) return false;
+  if (write_mutex_.is_taken()) return true;  // by someone who writes or syncs
   const os::MutexLock lock(mutex_);
   const auto log = logs_.find(changes_of(batch.state));
   size_t bytes = log == logs_.end() ? 0 : log->second.unwritten_bytes;

@@ -88,6 +88,8 @@ class ItemStore {
   // In memory: takes no longer than that. A partition may occur several times; its applied index must not fall
   // (assertion), except where its space changes (a snapshot took its place).
   Result<void> apply(std::span<const ApplyBatch> batches);
+  // Whether apply() would have to wait now for another writer, who may be waiting for the disk.
+  bool has_other_writer() const { return !std::unique_lock(write_mutex_, std::try_to_lock).owns_lock(); }
   // apply() passes each batch to `watcher` once reads see its rows. It must not block. REQUIRES: no apply() is running.
   void watch(std::function<void(const ApplyBatch&)> watcher) { watcher_ = std::move(watcher); }
   // This store holds the partition no more; its space is deleted later unless another partition uses it. Not

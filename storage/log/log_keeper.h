@@ -16,7 +16,7 @@ class LogKeeper {
   // ApplyBatch::entries, before the batches' rows are in items/. After a crash some come again: what is there stays as it is.
   // On whichever thread applies, one at a time.
   virtual Result<void> keep(std::span<const ApplyBatch> batches) = 0;
-  // Whether keep() would write to a file, and so might wait for room on the disk. Any thread.
+  // Whether keep() would write to a file or wait for another writer, and so might wait for the disk. Any thread.
   virtual bool would_write(const ApplyBatch& batch) const = 0;
   // The rows of these batches are in items/ now: whoever reads finds both. The same thread.
   virtual void applied(std::span<const ApplyBatch> /*batches*/) {}

@@ -203,6 +203,29 @@ TEST_F(ApplierTest, ReadersDoNotWaitForASync) {
   files_.ask = [](std::string_view) { return leveldb::Status::OK(); };
 }
 
+// The caller may be an HTTP thread or the link's.
+TEST_F(ApplierTest, NoCallerAppliesBehindAWriterThatWaitsForTheDisk) {
+  Applier applier(*items_);
+  std::promise<void> entered, go;
+  std::atomic<bool> met{false};
+  files_.ask = [&](std::string_view operation) {
+    if (operation == "append" && !met.exchange(true)) {
+      entered.set_value();
+      go.get_future().wait();
+    }
+    return leveldb::Status::OK();
+  };
+  std::thread writer([&] { EXPECT_TRUE(items_->allocate_space().ok()); });
+  entered.get_future().wait();
+  ApplyBatch small = batch(1);
+  Result<void> outcome;
+  EXPECT_FALSE(applier.try_apply_now(small, outcome));
+  go.set_value();
+  writer.join();
+  applier.stop();
+  files_.ask = [](std::string_view) { return leveldb::Status::OK(); };
+}
+
 TEST_F(ApplierTest, DuringASyncSmallBatchesPassOnlyThoseOfOtherTables) {
   const std::array spaces{*items_->allocate_space(), *items_->allocate_space()};
   std::promise<void> entered, go;
