@@ -53,17 +53,21 @@ class ReadFile final : public leveldb::RandomAccessFile {
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
     const os::DiskCall call(os::DiskUse::kRead);
     *result = leveldb::Slice();
-    if (descriptor_ >= 0) return read(descriptor_, offset, size, result, scratch);
+    const bool is_probe = ReadScope::take_probe();
+    if (descriptor_ >= 0) return read(descriptor_, is_probe, offset, size, result, scratch);
+    if (is_probe && !may_guess()) return ReadScope::fail_probe();  // open() may wait too
     const int descriptor = ::open(name_.c_str(), O_RDONLY | O_CLOEXEC);
     if (descriptor < 0) return failure(name_);
-    const leveldb::Status status = read(descriptor, offset, size, result, scratch);
+    const leveldb::Status status = read(descriptor, is_probe, offset, size, result, scratch);
     ::close(descriptor);
     return status;
   }
 
  private:
-  leveldb::Status read(int descriptor, uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const {
-    const bool is_probe = ReadScope::take_probe();
+  // Only a reader may risk a wait. Other threads that probe serve many requests, or drive Raft.
+  static bool may_guess() { return DiskWaiter::current() != nullptr; }
+
+  leveldb::Status read(int descriptor, bool is_probe, uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const {
     if (has_nowait_.load(std::memory_order_relaxed)) {
       if (!is_probe) return read_all(descriptor, offset, size, result, scratch);
       const iovec buffer{scratch, size};
@@ -76,7 +80,7 @@ class ReadFile final : public leveldb::RandomAccessFile {
       has_nowait_.store(false, std::memory_order_relaxed);
     }
     // Some file systems, such as overlayfs, do not tell whether a read would wait. There, the file's last read predicts it.
-    if (is_probe && was_slow_.load(std::memory_order_relaxed)) return ReadScope::fail_probe();
+    if (is_probe && (!may_guess() || was_slow_.load(std::memory_order_relaxed))) return ReadScope::fail_probe();
     const auto begin = std::chrono::steady_clock::now();
     leveldb::Status status = read_all(descriptor, offset, size, result, scratch);
     was_slow_.store(std::chrono::steady_clock::now() - begin >= kDiskReadTimeMin, std::memory_order_relaxed);

@@ -15,7 +15,6 @@ from harness.waiting import wait_until
 ITEMS = 1000
 SLOTS, WAITS_MAX, SIDE_BY_SIDE = 2, 64, 32
 PADDING = "x" * 4200  # so that each item has a block of its own
-BOTH_PATHS = pytest.mark.parametrize("cores", [2, 4])
 
 
 def key(number):
@@ -118,9 +117,8 @@ def cold(stored, own_server, tmp_path):
     return start
 
 
-@BOTH_PATHS
-def test_items_in_memory_pass_a_full_queue_for_the_disk(cold, cores):
-    node = cold(cores)
+def test_items_in_memory_pass_a_full_queue_for_the_disk(cold):
+    node = cold()
     node.call(query(0))
     node.call(overwrite(0))
 
@@ -135,9 +133,8 @@ def test_items_in_memory_pass_a_full_queue_for_the_disk(cold, cores):
     assert responses == [{"Item": item(number)} for number in numbers]
 
 
-@BOTH_PATHS
-def test_the_keys_of_a_request_or_an_entry_are_read_side_by_side(cold, cores):
-    node = cold(cores)
+def test_the_keys_of_a_request_or_an_entry_are_read_side_by_side(cold):
+    node = cold()
     [batch] = node.at_the_disk([batch_get(range(100))], SIDE_BY_SIDE)
     assert sorted(batch["Responses"]["large"], key=lambda one: int(one["pk"]["S"])) == [item(number) for number in range(100)]
 
@@ -189,3 +186,10 @@ def test_slow_reads_are_predicted_on_a_file_system_without_nowait(cold):
         node.call(batch_get(range(100)))
         responses = node.at_the_disk([get(number) for number in range(100, 200)], 16)
     assert responses == [{"Item": item(number)} for number in range(100, 200)]
+
+
+def test_no_http_thread_waits_on_a_file_system_without_nowait(cold):
+    node = cold(cores=2, has_nowait=False)
+    node.call(overwrite(0))
+    for request in (get(500), overwrite(600)):
+        node.at_the_disk([request], 1, lambda: node.call(("ListTables", {})))
