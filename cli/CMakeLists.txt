@@ -14,7 +14,7 @@ set(STATOR_COLD *)
 set(STATOR_HOT client/sql_output cluster/launch/cluster_endpoint data/import.cpp data/import_writer
                data/export_command data/load_sink data/progress_bar data/restore.cpp data/restore_sink streams/stream_tail
                copy/item_pages copy/item_digests copy/item_comparison)
-list(APPEND STATOR_HOT recovery/reversal recovery/split_writes recovery/undo_plan recovery/undo_writer)
+list(APPEND STATOR_HOT undo/reversal undo/split_writes undo/undo_plan undo/undo_writer)
 list(APPEND STATOR_HOT data/plain_json sql/bulk_statement sql/bulk_writer)
 set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAskAgain kAttempts kPortOfAdminUi kPortsTried)
 stator_library(stator_cli EXCLUDE "/cli/main\\.cpp$" HEADERS edge DEPS stator_server)

@@ -81,7 +81,7 @@ add_subdirectory(fuzz)
 
 add_library(stator_faulty_files STATIC faulty_files/env_faulty.cpp)
 target_link_libraries(stator_faulty_files PUBLIC stator_storage)
-foreach(USER unit_storage unit_server node simulation_node mutants_node)
+foreach(USER unit_storage unit_actors unit_server node simulation_node mutants_node)
   if(TARGET ${USER})
     target_link_libraries(${USER} PRIVATE stator_faulty_files)
   endif()

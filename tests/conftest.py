@@ -15,7 +15,7 @@ from harness.server import Server, ServerDied
 
 # Tests that bound a server's memory count on the buffers that this gives.
 os.environ.setdefault("STATOR_MEMORY", "1GB")
-# Servers work through their actors, as in production, even on a machine with two cores.
+# Servers have several threads of each kind, as in production, even on a machine with two cores.
 os.environ.setdefault("STATOR_CORES", "8")
 # On a busy machine a process may get a tenth of a core, so a large request can take longer than the usual 5 s.
 os.environ.setdefault("STATOR_TEST_REQUEST_TIMEOUT", "30")

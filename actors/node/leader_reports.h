@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "actors/metadata/metadata_actor.h"
-#include "actors/node/node_health.h"
+#include "actors/node/health/node_health.h"
 #include "actors/router/router.h"
 #include "cluster/metadata/report_schedule.h"
 #include "consumers/idle_members.h"

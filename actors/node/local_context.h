@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "actors/metadata/cluster_view.h"
-#include "actors/node/agreement_check.h"
+#include "actors/node/health/agreement_check.h"
 #include "actors/node/node_storage.h"
 #include "actors/runtime/node_context.h"
 

@@ -10,17 +10,17 @@
 #include "actors/backup/backup_actor.h"
 #include "actors/metadata/leadership.h"
 #include "actors/metadata/metadata_actor.h"
-#include "actors/node/agreement_check.h"
 #include "actors/node/archive_services.h"
 #include "actors/node/bootstrap.h"
-#include "actors/node/damage_handler.h"
 #include "actors/node/folder_keeper.h"
-#include "actors/node/health_keeper.h"
-#include "actors/node/job_sampler.h"
-#include "actors/node/load_monitor.h"
+#include "actors/node/health/agreement_check.h"
+#include "actors/node/health/damage_handler.h"
+#include "actors/node/health/health_keeper.h"
+#include "actors/node/health/job_sampler.h"
+#include "actors/node/health/load_monitor.h"
+#include "actors/node/health/node_problems.h"
+#include "actors/node/health/node_status.h"
 #include "actors/node/local_context.h"
-#include "actors/node/node_problems.h"
-#include "actors/node/node_status.h"
 #include "actors/node/peer_handler.h"
 #include "actors/node/replicator_services.h"
 #include "actors/node/request_forwarder.h"
@@ -29,6 +29,7 @@
 #include "actors/regions/damage_check.h"
 #include "actors/regions/journal_service.h"
 #include "actors/regions/region_control.h"
+#include "actors/runtime/actor_system.h"
 #include "actors/runtime/clock.h"
 #include "actors/runtime/job_board.h"
 #include "actors/runtime/job_leases.h"
@@ -67,7 +68,6 @@ struct Node::Parts {
   Parts(const NodeOptions& options, monitoring::Metrics& node_metrics, net::Dispatcher& node)
       : metrics(node_metrics),
         reader_threads(options.reader_threads),
-        works_in_place(options.home != nullptr),
         storage(options, metrics),
         view(
             node_config(options), [this] { return storage.observer.damaged(); }, metrics),
@@ -98,7 +98,6 @@ struct Node::Parts {
 
   monitoring::Metrics& metrics;
   const size_t reader_threads;
-  const bool works_in_place;
   os::Mutex stop_mutex;  // orders stop() after problems(), which looks at the storage
   NodeStorage storage;
   ClusterView view;
@@ -113,6 +112,7 @@ struct Node::Parts {
   JobSampler job_sampler;
   const std::shared_ptr<JobBoard> board = std::make_shared<JobBoard>();
   std::shared_ptr<caf::actor_system> system;
+  std::shared_ptr<TurnQueue> workers;
 
   MetadataActor metadata;
   StreamsActor streams;
@@ -164,6 +164,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   p.view.set_incarnation(p.storage.incarnation());
   p.folder.emplace(p.view, p.storage);
   p.system = start_actor_system(options.actor_threads);
+  p.workers = std::make_shared<TurnQueue>(*p.system);
   p.router.emplace(p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
                    StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
                                   &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory,
@@ -185,14 +186,13 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
     p.region.emplace(p.context, *options.region, p.replicator, journals, p.damage_services(options));
     p.metrics.on_collect([&journals = *journals](monitoring::Scrape& out) { journals.collect(out); });
   }
-  p.replicas.emplace(options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport,
+  p.replicas.emplace(options, ReplicaManager::Parts{p.view, p.storage, p.context, p.workers, *p.router, p.throttle, p.transport,
                                                     *p.reports, p.health, p.metrics, p.job_actors, *p.replicator, p.standstill});
   p.bootstrap.emplace(p.view, p.storage, *p.replicas, p.transport, p.health);
   p.damage.emplace(p.view, p.storage, *p.bootstrap, p.metadata);
-  p.peers.emplace(
-      PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, *p.bootstrap, p.metadata, *p.keeper, *p.graphs,
-                         p.delays, p.throughput, options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr},
-      p.works_in_place);
+  p.peers.emplace(PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, *p.bootstrap, p.metadata, *p.keeper,
+                                     *p.graphs, p.delays, p.throughput,
+                                     options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr});
   export_node_metrics(p.metrics, p.view, p.storage, p.board);
   p.metrics.on_collect([&replicator = *p.replicator](monitoring::Scrape& out) { replicator.collect(out); });
   return {};
@@ -202,7 +202,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
 void Node::start_actors(const NodeOptions& options) {
   Parts& p = *parts_;
   const JobRuntime runtime{*p.system, p.context, p.board};
-  p.router->start(*p.system);
+  p.router->start(p.workers, options.actor_threads);
 
   std::vector<Job> jobs = p.load.jobs();
   for (const auto& more : {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs(), p.agreement.jobs(),
@@ -256,6 +256,7 @@ void Node::tick(std::chrono::steady_clock::time_point now) {
   p.health.check_store();
   p.delays.tick(now);
   p.job_sampler.tick(now, p.view, p.storage, p.context, *p.board);
+  p.workers->take_overdue();
   p.router->tick();  // also before there is a leader: requests that came too early end at their deadline
   if (!p.view.alone()) {
     if (p.router->has_waiting_calls()) p.view.ticks.raise();
@@ -316,7 +317,7 @@ void Node::execute(api::RequestPtr request, net::CallContext context, net::Done 
 }
 
 std::unique_ptr<net::DispatchBatch> Node::new_batch() {
-  return std::make_unique<RequestBatch>(*parts_->storage.readers, parts_->reader_threads, parts_->works_in_place);
+  return std::make_unique<RequestBatch>(*parts_->storage.readers, parts_->reader_threads, parts_->workers);
 }
 
 monitoring::Problems Node::problems() const {

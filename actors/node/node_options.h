@@ -39,8 +39,6 @@ struct ClusterState;
 
 namespace stator::actors {
 
-class HomeThread;
-
 struct CpuReading {
   double cores = 0;         // that the process may use now, which can be a fraction
   double used_seconds = 0;  // since it started
@@ -89,7 +87,6 @@ struct NodeOptions {
   uint64_t changes_in_memory_bytes = uint64_t{256} << 20U;  // of stream records, where in_memory; the oldest go
   cluster::SplitPolicy splits = {};  // `throttling` above overrides the field of that name
   std::function<CpuReading()> read_cpu = nullptr;  // called every second, by one thread; null: the CPU time is not measured
-  HomeThread* home = nullptr;  // on few cores: threads that bring work do what follows from it, too (turns.h). Outlives the node
   std::optional<ClusterOptions> cluster = std::nullopt;  // nothing: a cluster of one
   std::optional<RegionOptions> region = std::nullopt;    // nothing: it has no name, and no global tables
   // A write or a sync failed: what the store holds is not known any more, and it is not written again before a restart

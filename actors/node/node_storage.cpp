@@ -63,10 +63,10 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   disk = std::make_unique<DiskGuard>([this] { return usable_bytes(); }, options.disk_reserve_bytes);
   (void)disk->low();  // replicas use the result of the last check
   vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer, *disk, *background));
-  committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer, WakeBatch::around);
+  committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer, TurnPass::around);
   const storage::ApplierLimits applier_limits{.budget = background.get(), .waits = waits.get()};
   applier = std::make_unique<storage::Applier>(store->items(), applier_limits, std::move(items_synced), observer,
-                                               std::vector<storage::LogKeeper*>{&store->changes()}, WakeBatch::around);
+                                               std::vector<storage::LogKeeper*>{&store->changes()}, TurnPass::around);
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer,
                                                   storage::DiskWaitLimits{.memory = memory->requests});
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);

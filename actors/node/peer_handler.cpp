@@ -93,11 +93,11 @@ std::chrono::milliseconds duration_of_ticks(const ClusterView& view, uint32_t ti
 
 }  // namespace
 
-PeerHandler::PeerHandler(Parts parts, bool in_place)
+PeerHandler::PeerHandler(Parts parts)
     : parts_(parts),
       view_(parts.view),
       silence_(duration_of_ticks(view_, raft::Config().election_ticks_max)),
-      batch_(*parts.storage.readers, in_place) {}
+      batch_(*parts.storage.readers) {}
 
 // A peer's handshake says where it listens now. If it moved while it was down, there is no other way to find out.
 std::optional<std::string> PeerHandler::refuse(const net::LinkIdentity& peer) {

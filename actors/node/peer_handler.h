@@ -6,9 +6,9 @@
 #include "actors/node/bootstrap.h"
 #include "actors/node/delay_exchange.h"
 #include "actors/node/forwarded_reads.h"
-#include "actors/node/health_keeper.h"
+#include "actors/node/health/health_keeper.h"
+#include "actors/node/health/silence_watch.h"
 #include "actors/node/leader_reports.h"
-#include "actors/node/silence_watch.h"
 #include "actors/node/throughput_exchange.h"
 #include "actors/replica/request_batch.h"
 #include "actors/replica/transport.h"
@@ -37,8 +37,7 @@ class PeerHandler final : public net::LinkHandler {
     ThroughputExchange& throughput;
     monitoring::AuditLog* audit = nullptr;  // for operators' commands; null in tests
   };
-  // `in_place`: the link's thread also does what follows from messages and writes (actors/replica/turn_pass.h).
-  PeerHandler(Parts parts, bool in_place);
+  explicit PeerHandler(Parts parts);
 
   std::optional<std::string> refuse(const net::LinkIdentity& peer) override;
   void cluster_replaced(const std::string& address) override;

@@ -11,6 +11,7 @@
 #include "actors/node/copy_admission.h"
 #include "actors/partition/partition_actor.h"
 #include "actors/replica/replica_room.h"
+#include "actors/replica/turn_pass.h"
 #include "actors/runtime/clock.h"
 #include "actors/runtime/row_sender.h"
 #include "actors/upkeep/partition_upkeep.h"
@@ -29,6 +30,10 @@ constexpr size_t kQueuedOpensMax = 100;  // replicas of one state that wait for 
 constexpr auto kUpkeepCallTimeout = std::chrono::seconds(2);
 constexpr std::chrono::seconds kConfirmationTimeout{5};
 constexpr char kStateNotConfirmed[] = "The metadata's leader did not confirm this node's state in time";
+
+const cluster::ItemMachine& machine_of(const cluster::Replica& partition) {
+  return static_cast<const cluster::ItemMachine&>(partition.machine());
+}
 
 model::PartitionTotals partition_totals(const ClusterView& view, model::PartitionId id) {
   if (const auto port = view.replicas.find(id).port) return port->totals();
@@ -121,8 +126,9 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
   }
   // The partitions of a single process get no ticks, and have no group to report on.
   bool follows_turns() const override { return !view_.alone(); }
-  std::unique_ptr<LeaderRole> make_leader_role(cluster::Replica& replica) override {
-    return std::make_unique<PartitionUpkeep>(manager_.upkeep_services_, port_->partition(), replica, *port_->upkeep());
+  OwnedForTerm begin_term(cluster::Replica& replica) override {
+    return {std::make_unique<PartitionUpkeep>(manager_.upkeep_services_, port_->partition(), replica, *port_->upkeep()),
+            view_.led.add(port_)};
   }
 
  private:
@@ -132,7 +138,7 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
     if (port_->leader_contact_ms() != 0) view_.monitor.count_leader_change();
   }
   void on(const cluster::Replica& replica, event::ServingChanged /*changed*/) {
-    publish_table(replica);
+    port_->held()->publish_table(machine_of(replica).table());
     port_->publish_serving(replica.serving(), replica.serves_alone());
     view_.alone() ? parts_.health.check_serving() : announce(replica);
     if (view_.alone()) parts_.router.leaders_changed({port_->partition()});  // calls may wait for a new half
@@ -142,9 +148,8 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
     // The range and the space change before the index lets a read through that depends on them.
     for (const NewRange& split : applied.splits) follow_split(replica, split);
     if (applied.installed) follow_snapshot(*applied.installed);
-    const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
-    publish_table(replica);
-    port_->held()->lock_filter.store(machine.locks().filter(), std::memory_order_release);
+    const cluster::ItemMachine& machine = machine_of(replica);
+    port_->held()->publish(machine.table(), machine.locks().filter());
     const uint64_t before = std::exchange(changes_shown_, machine.changes_shown());
     if (changes_shown_ != before && replica.serving())
       parts_.metrics.stream_records_written_total.Increment(static_cast<double>(changes_shown_ - before));
@@ -183,11 +188,6 @@ class ReplicaManager::PartitionOwner final : public ReplicaOwner {
     port_->held()->set(state.applied.range, state.applied.range_epoch);
     manager_.reconcile(nullptr);  // what was split off meanwhile may open
   }
-  void publish_table(const cluster::Replica& replica) const {
-    const model::Table* table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
-    if (table && table->deleted != model::Stamp{}) port_->held()->deleted = true;
-    port_->held()->strong.store(table && table->strong(), std::memory_order_release);
-  }
   void announce(const cluster::Replica& replica) const {
     parts_.reports.announce(port_->leadership(replica.node().term(), replica.serving(), replica.applied_state().membership));
   }
@@ -225,7 +225,7 @@ std::vector<Job> ReplicaManager::jobs() {
 
 void ReplicaManager::tick_raft() {
   if (!view_.metadata.started || view_.is_stopping()) return;
-  WakeBatch together;
+  TurnPass together;
   awake_.tick(view_.config.cluster->tick);
   if (!awake_.empty()) view_.ticks.raise();
 }
@@ -284,7 +284,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   parts_.transport.listen(model::PartitionId{}, group.mailbox());
   auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), group.mailbox(),
                                                 std::move(opened->replica), std::make_unique<MetadataOwner>(*this));
-  spawn_partition_actor(parts_.system, group.mailbox(), std::move(driver), turn_queue_);
+  spawn_partition_actor(parts_.workers, std::move(driver));
   if (campaign) group.mailbox()->push(Campaign{});
   return {};
 }
@@ -303,7 +303,7 @@ void ReplicaManager::reconcile(ClusterView::StatePtr state) {
   for (const HeldReplicas::Held& held : changes.closing) parts_.transport.forget(held.partition);
   if (changes.reroute) publish_routes();
   for (const model::PartitionId parent : changes.split) delete_orphaned_halves(parent);
-  parts_.router.leaders_changed(std::move(changes.split));  // calls that wait for the new half now know where to go
+  parts_.router.leaders_changed(changes.split);  // calls that wait for the new half now know where to go
   // partition_closed() follows when the actor has ended.
   for (const HeldReplicas::Held& held : changes.closing) held.mailbox->close();
   for (auto& [mailbox, group] : changes.groups) mailbox->push(std::move(group));
@@ -378,16 +378,14 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   const std::shared_ptr<ReplicaMailbox> mailbox = view_.replicas.find(id).mailbox;
   if (view_.is_stopping() || !mailbox) return;
   const auto port = make_port(opened->state, partition, mailbox, /*damaged=*/false);
-  const model::Table* applied_table = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).table();
-  port->held()->lock_filter = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).locks().filter();
-  port->held()->deleted = applied_table != nullptr && applied_table->deleted != model::Stamp{};
+  auto& machine = static_cast<cluster::ItemMachine&>(opened->replica->machine());
+  port->held()->publish(machine.table(), machine.locks().filter());
   if (partition.split) parts_.router.expect_splits();  // it began before a restart, perhaps with other settings
   // Before reconcile() can find the port and undo these.
   if (!view_.alone()) awake_.add(port);
   parts_.transport.listen(id, mailbox);
   const std::optional<bool> outdated = view_.replicas.opened(partition, port);
   if (!outdated) return parts_.transport.forget(id);  // the node is stopping
-  auto& machine = static_cast<cluster::ItemMachine&>(opened->replica->machine());
   machine.limit_writes(parts_.throttle.writes_of(id, port->held()));
   machine.limit_space(port->room());
   ReplicaServices services = replica_services();
@@ -400,8 +398,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   const bool reluctant = view_.is_reluctant();
   if (view_.alone() || (never_led && partition.first_leader == place.id && !reluctant)) mailbox->push(Campaign{});
   if (reluctant) mailbox->push(BeReluctant{true});
-  spawn_partition_actor(parts_.system, mailbox, std::move(driver), turn_queue_,
-                        [&led = view_.led, port] { return led.add(port); });
+  spawn_partition_actor(parts_.workers, std::move(driver));
   if (*outdated) reconcile(nullptr);
 }
 
@@ -548,7 +545,7 @@ void announce_synced_items(const ClusterView& view, NodeHealth& health,
     spdlog::critical("{}", synced.error().text());
     return health.fail(synced.error().text());
   }
-  WakeBatch together;  // so that the cuts of their logs share a sync
+  TurnPass together;  // so that the cuts of their logs share a sync
   for (const storage::SyncedIndex& index : *synced) {
     if (index.replica.partition == model::PartitionId{}) {
       if (view.metadata.started) view.metadata.mailbox()->push(ItemsSynced{index.index});

@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
+#include "actors/node/health/node_health.h"
 #include "actors/node/leader_reports.h"
-#include "actors/node/node_health.h"
 #include "actors/node/node_storage.h"
 #include "actors/partition/awake_replicas.h"
 #include "actors/replica/replica_opener.h"
@@ -28,7 +28,7 @@ class ReplicaManager {
     ClusterView& view;
     const NodeStorage& storage;
     NodeContext& context;
-    caf::actor_system& system;
+    std::shared_ptr<TurnQueue> workers;
     Router& router;
     Throttle& throttle;
     Transport& transport;
@@ -83,7 +83,6 @@ class ReplicaManager {
   ClusterView& view_;
   const NodeOptions options_;
   const UpkeepServices upkeep_services_ = upkeep_services();
-  const std::shared_ptr<TurnQueue> turn_queue_ = std::make_shared<TurnQueue>(options_.home, options_.actor_threads);
   AwakeReplicas awake_;
   os::Mutex reconcile_mutex_;             // replicas receive states, and routes are published, in group 0's order
   std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica, or the disk too full

@@ -6,6 +6,7 @@
 #include "actors/node/large_answers.h"
 #include "actors/partition/result_charges.h"
 #include "actors/replica/admission.h"
+#include "actors/replica/turn_pass.h"
 #include "cluster/wire/forwarded_request.h"
 
 namespace stator::actors {
@@ -49,7 +50,10 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
         if (trace && !trace->results().hold(storage_.memory->requests, (*answer)->size(), required))
           return done(cluster::ForwardAnswer{no_request_memory(), 0});
         const bool compressed = is_compressed_answer(**answer);
-        if (!compressed && (*answer)->size() <= kForwardInlineBytes) return done(cluster::decode_answer(**answer, codec));
+        if (!compressed && (*answer)->size() <= kForwardInlineBytes) {
+          TurnPass pass;  // the link's thread runs the next step of a request that has one
+          return done(cluster::decode_answer(**answer, codec));
+        }
         auto held = std::make_shared<Forwarded>(std::move(done));
         const auto decode = [held, compressed, codec, body = *answer] {
           (*held)(compressed ? cluster::decode_answer(uncompress_answer(*body), codec) : cluster::decode_answer(*body, codec));

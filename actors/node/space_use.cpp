@@ -47,7 +47,7 @@ model::PartitionTotals stored_totals(const ClusterView& view, const model::Table
   const auto leader = scope == SpaceScope::kNode || (port && port->leads()) ? std::nullopt : view.leaders.details(id);
   model::PartitionTotals totals = leader ? leader->totals : port ? port->totals() : model::PartitionTotals{};
   // A replica drops its items when it applies the deletion, which one that has paused has not done. Its counts stay either way.
-  const bool missed_deletion = scope == SpaceScope::kNode && port && !port->held()->deleted;
+  const bool missed_deletion = scope == SpaceScope::kNode && port && !port->held()->is_deleted();
   if (table.deleted != model::Stamp{} && !table.archived && !missed_deletion) return {{}, {}, totals.change_log_bytes};
   return totals;
 }

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/metadata/cluster_view.h"
-#include "actors/node/node_health.h"
+#include "actors/node/health/node_health.h"
 #include "actors/node/table_name_guard.h"
 #include "actors/router/router.h"
 #include "actors/streams/streams_actor.h"

@@ -29,19 +29,32 @@ class HeldRange {
     return is_within(call, *range_.get());
   }
 
+  // The replica's owner calls this with each state that the store has, after any change of the range.
+  void publish(const model::Table* table, uint64_t lock_filter) {
+    publish_table(table);
+    lock_filter_.store(lock_filter, std::memory_order_release);
+  }
+  void publish_table(const model::Table* table) {
+    if (table && table->deleted != model::Stamp{}) deleted_.store(true, std::memory_order_release);
+    strong_.store(table && table->strong(), std::memory_order_release);
+  }
   // The applied schema is strongly consistent, which maps may not know. A consistent read must then ask the journal first.
-  std::atomic<bool> strong{false};
+  bool is_strong() const { return strong_.load(std::memory_order_acquire); }
   // The log says that clients have deleted the table, which maps may not know.
-  std::atomic<bool> deleted{false};
+  bool is_deleted() const { return deleted_.load(std::memory_order_acquire); }
   // cluster::Locks::filter(), as of an entry that the store has. A split clears bits after it has changed the range, so a read
   // loads this before it calls holds().
-  std::atomic<uint64_t> lock_filter{0};
+  uint64_t lock_filter() const { return lock_filter_.load(std::memory_order_acquire); }
+
   // The requests for these items. Reads count themselves when they end, which may be after the port is gone.
   LoadMeter load;
 
  private:
   std::atomic<uint32_t> epoch_;
   os::Published<model::KeyRange> range_;
+  std::atomic<bool> strong_{false};
+  std::atomic<bool> deleted_{false};
+  std::atomic<uint64_t> lock_filter_{0};
 };
 
 }  // namespace stator::actors

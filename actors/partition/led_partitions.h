@@ -1,5 +1,5 @@
 // LedPartitions: the replicas of this node whose actors are in the leader behaviour (partition_actor.h). Jobs for leaders visit
-// these and not all replicas. A replica joins and leaves shortly after its role has changed. Thread-safe.
+// these and not all replicas. Thread-safe.
 #pragma once
 
 #include <memory>

@@ -146,7 +146,7 @@ api::Result<api::Answer> drained_answer(const PartitionPort& port, const std::st
 // Space is checked later, when the effects of the write are known (cluster/items/space_rules.h). So is a stalled backlog, except in
 // a strongly consistent table, where a deletion would still wait behind the other entries of the journal.
 std::optional<api::Failure> refusal_of_write(const PartitionPort& port) {
-  if (!port.upkeep()->has_full_backlog() || (port.room()->has_stalled_backlog() && !port.held()->strong)) return std::nullopt;
+  if (!port.upkeep()->has_full_backlog() || (port.room()->has_stalled_backlog() && !port.held()->is_strong())) return std::nullopt;
   return api::Failure(index_backlog_is_full());
 }
 
@@ -192,7 +192,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (!port) return done(api::not_leading("This node does not hold the partition"));
   if (port->is_damaged()) [[unlikely]] return done(api::internal_error("The partition is damaged on disk; see the server's log"));
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
-  if (port->held()->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
+  if (port->held()->is_deleted() && call->needs_live_table()) return done(table_was_deleted());
   using Task = api::PartitionTask;
   switch (call->task()) {
     case Task::kIndexWrite:
@@ -438,16 +438,16 @@ struct PartitionServer::ItemsRead {
 
   void operator()(const api::Error* error) {
     if (error) return done(api::Failure(*error));
-    const uint64_t lock_filter = held->lock_filter.load(std::memory_order_acquire);
+    const uint64_t lock_filter = held->lock_filter();
     // Asked now, when all is applied that a consistent read is to see.
     if (!held->holds(*call)) return done(api::not_leading("The item belongs to another partition since a split"));
-    if (held->strong.load(std::memory_order_acquire) && !synced && must_see_other_regions(*call)) [[unlikely]]
+    if (held->is_strong() && !synced && must_see_other_regions(*call)) [[unlikely]]
       return done(api::consistency_is_changing());
     if ((locked ? inquiry == Inquiry::kFailed : lock_filter != 0) && stops_at_locks(lock_filter)) [[unlikely]] return;
     auto answer = evaluate();
     if (!answer) return start_again_on_disk();
     // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
-    if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());
+    if (held->is_deleted()) [[unlikely]] return done(table_was_deleted());
     // A page may go on to wait at its next partition.
     if (is_page() && call->trace) call->trace->enter(model::RequestPhase::kQueue, os::WorkClock::now());
     done(std::move(*answer));

@@ -1,5 +1,5 @@
 // Which inputs of a replica may make its turn long, because they bring large items or batches, costly conditions or the rows
-// of a job. A thread that serves other requests leaves such a turn to the replica's actor (turns.h).
+// of a job. A thread that serves other requests leaves such a turn to a worker (turns.h).
 #pragma once
 
 #include <algorithm>

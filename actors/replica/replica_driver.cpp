@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <functional>
-#include <set>
 #include <utility>
 
 #include "actors/replica/admission.h"
 #include "actors/replica/long_inputs.h"
 #include "actors/replica/replica_room.h"
+#include "actors/replica/row_loader.h"
 #include "actors/replica/store_view.h"
 #include "actors/replica/turn_pass.h"
 #include "actors/runtime/clock.h"
@@ -40,104 +40,11 @@ bool may_begin_history(const cluster::ApplyWork& work, cluster::Replica& replica
 
 api::Error not_here(const char* why) { return api::not_leading(why).error; }
 
-// A reader hands over the rows that it has loaded once they take this much memory.
-constexpr uint64_t kLoadedTogetherBytes = uint64_t{4} << 20U;
+void push_result(ReplicaMailbox& mailbox, ReplicaInput result, const TurnPlace& place) {
+  if (mailbox.push_quietly(std::move(result))) TurnPass::wake(mailbox, place);
+}
 
-// Loads rows for writes, and sends them to the replica. Large rows come a few at a time, so that the replica is done with them
-// before the next ones take memory.
-struct RowLoader : std::enable_shared_from_this<RowLoader> {
-  using Loads = std::vector<cluster::RowLoad>;
-  enum class Place : uint8_t { kInTurn, kReader, kDiskReader };
-
-  RowLoader(const storage::ItemStore& store, storage::ReaderPool& pool, RowMemory rows)
-      : items(store), readers(pool), memory(std::move(rows)) {}
-
-  // Leaves in `loads` what is still to be done.
-  void run(Loads& loads, Place place) const {
-    StoreView view(items, partition, space);
-    if (place == Place::kDiskReader) {
-      view.yield_to(readers, table);
-      view.expect(names_of(loads));
-    } else {
-      view.stay_in_memory();
-    }
-    uint64_t loaded_bytes = 0;
-    RowsLoaded loaded;
-    loaded.rows.reserve(loads.size());
-    Loads on_disk;
-    for (cluster::RowLoad& load : loads) {
-      LoadedRow read = read_row(view, load);
-      if (view.take_miss()) {
-        on_disk.push_back(std::move(load));
-        continue;
-      }
-      const bool is_last = place == Place::kInTurn && is_large_row(read);
-      if (const uint64_t bytes = read.row.ok() ? RowMemory::bytes_of(*read.row) : 0; bytes != 0) {
-        read.row = memory.hold(std::move(*read.row), bytes, required.contains(load.load));
-        loaded_bytes += bytes;
-      }
-      // A disk reader's view still refers to the key.
-      read.load = place == Place::kDiskReader ? cluster::RowLoad(load) : std::move(load);
-      loaded.rows.push_back(std::move(read));
-      if (is_last || loaded_bytes >= kLoadedTogetherBytes) break;
-    }
-    loads.erase(loads.begin(), loads.begin() + std::ssize(loaded.rows) + std::ssize(on_disk));
-    loaded.more_on_disk = !on_disk.empty();
-    if (!loaded.rows.empty()) mailbox->push(std::move(loaded));
-    if (!on_disk.empty()) submit(std::move(on_disk), Place::kDiskReader);
-  }
-
-  void submit(Loads loads, Place place) const {
-    storage::ReaderPool& pool = place == Place::kDiskReader ? readers.for_disk() : readers;
-    // An item collection without a recorded size is read whole, which must not occupy the thread that is reserved for items.
-    const auto scans = [](const cluster::RowLoad& load) { return !load.collection.empty() && !load.sized; };
-    const os::WorkTicket ticket =
-        std::ranges::any_of(loads, scans) ? os::WorkTicket{} : os::WorkTicket{model::WorkClass::kItem, table.value};
-    const auto shared = std::make_shared<Loads>(std::move(loads));
-    const auto job = [self = shared_from_this(), shared, place] {
-      self->run(*shared, place);
-      if (!shared->empty()) self->mailbox->push(Run{[rest = self->load_rest, shared] { rest(std::move(*shared)); }});
-    };
-    if (pool.try_submit(job, ticket)) return;
-    const api::Error error = shed_work(pool, {}, model::ShedReason::kOverloaded);
-    RowsLoaded refused;
-    for (cluster::RowLoad& load : *shared) refused.rows.push_back({std::move(load), api::Failure(error)});
-    mailbox->push(std::move(refused));
-  }
-
-  LoadedRow read_row(const StoreView& view, const cluster::RowLoad& load) const {
-    auto row = load.kind == model::RowKind::kItem ? view.get_for_write(load.key, tombstones) : view.raw_row(load.kind, load.key);
-    if (!row.ok() || load.collection.empty()) return {{}, std::move(row)};
-    auto bytes = load.sized ? view.recorded_collection_bytes(load.collection) : view.collection_bytes(load.collection);
-    if (!bytes.ok()) return {{}, api::Failure(bytes.error())};
-    return {{}, std::move(row), *bytes};
-  }
-
-  static std::vector<StoreView::RowName> names_of(const Loads& loads) {
-    std::vector<StoreView::RowName> names;
-    for (const cluster::RowLoad& load : loads) {
-      names.push_back({load.kind, load.key});
-      if (!load.collection.empty()) names.push_back({model::RowKind::kCollectionSize, load.collection});
-    }
-    return names;
-  }
-
-  const storage::ItemStore& items;
-  storage::ReaderPool& readers;
-  const RowMemory memory;
-  model::PartitionId partition;
-  model::SpaceId space;
-  model::TableId table;
-  bool tombstones = false;
-  std::set<uint64_t> required;  // the loads that are not refused for lack of memory
-  std::shared_ptr<Mailbox<ReplicaInput>> mailbox;
-  std::function<void(Loads)> load_rest;  // runs in a turn of the replica
-};
-
-constexpr uint64_t kWriteReservationBytes = uint64_t{1} << 20U;  // about the copies of one of the largest items
 constexpr size_t kLogReadBytesMax = size_t{1} << 20U;
-// Waiting writes count in the memory of requests only until their deadline, so a queue that is this far behind takes no more.
-constexpr std::chrono::seconds kWriteWaitMax{4};
 
 }  // namespace
 
@@ -146,7 +53,7 @@ void refuse(ReplicaInput&& input) {
   if (auto* write = std::get_if<WriteCall>(&input)) write->done(api::Failure(std::move(error)));
   if (auto* read = std::get_if<ReadCall>(&input)) read->job(&error);
   if (auto* metadata = std::get_if<MetadataCall>(&input)) metadata->done(api::Failure(std::move(error)));
-  if (auto* written = std::get_if<AwaitIndexes>(std::get_if<LeaderInput>(&input))) written->answer();
+  if (auto* written = std::get_if<AwaitIndexes>(&input)) written->answer();
 }
 
 ReplicaDriver::ReplicaDriver(ReplicaServices services, storage::PartitionState state,
@@ -194,15 +101,18 @@ ReplicaSnapshots::Hooks ReplicaDriver::snapshot_hooks() {
 ReplicaDriver::~ReplicaDriver() {
   mailbox_->close();
   for (ReplicaInput& input : inputs_) refuse(std::move(input));
-  for (auto& [input, since] : deferred_) refuse(std::move(input));
   abandon_clients();
-  leading_.reset();
+  role_.reset();
   tell(event::Closed{state_});
+}
+
+void ReplicaDriver::start(Become become) {
+  become_ = std::move(become);
+  role_ = become_(0);
 }
 
 // Answers all that waits, where nothing more will happen to it here.
 void ReplicaDriver::abandon_clients() {
-  for (ReplicaInput& input : std::exchange(parked_, {})) refuse(std::move(input));
   auto clients = std::exchange(clients_, {});
   for (auto& [token, client] : clients) {
     // A write may be in the log: whether it is, the next start decides.
@@ -226,27 +136,30 @@ void ReplicaDriver::take_inputs() {
   }
 }
 
-bool ReplicaDriver::handle_inputs(bool may_be_long) {
+bool ReplicaDriver::handle_inputs(const InputHandler& handle, bool may_be_long) {
   if (!may_be_long && std::ranges::any_of(inputs_, is_long_input)) return false;
   timer_.begin_turn(os::WorkClock::now());
   uint64_t now = wall_clock_micros();
-  for (ReplicaInput& input : inputs_) {
-    if (!defer(input)) std::visit([&](auto& kind) { handle(kind, now); }, input);
-  }
+  for (ReplicaInput& input : inputs_) handle(input, now);
   inputs_.clear();
   return true;
 }
 
-bool ReplicaDriver::drain(bool may_be_long) {
+bool ReplicaDriver::drain(const InputHandler& handle, bool may_be_long) {
   take_inputs();
   if (std::exchange(started_, true) && inputs_.empty()) return true;
-  if (!handle_inputs(may_be_long)) return false;
+  if (const TurnPass* pass = TurnPass::current(); pass == nullptr) {
+    home_ = nullptr;
+  } else if (pass->home() && pass->home() != home_) {
+    home_ = pass->home();
+  }
+  if (!handle_inputs(handle, may_be_long)) return false;
   // Rows that this thread loads itself are in the mailbox at once. Their writes join this turn's entry instead of waiting for
   // its commit, and the entry makes a commit notice unnecessary.
   if (std::vector<cluster::RowLoad> loads = replica_->take_loads(); !loads.empty()) {
     load(std::move(loads));
     take_inputs();
-    if (!handle_inputs(may_be_long)) return false;
+    if (!handle_inputs(handle, may_be_long)) return false;
   }
   const uint64_t now = wall_clock_micros();
   for (;;) {
@@ -255,13 +168,17 @@ bool ReplicaDriver::drain(bool may_be_long) {
     const bool is_final = out.only_replicates();  // then nothing is fed back into the replica
     carry_out(out);
     if (is_final) break;
-    if (out.serving.value_or(false)) unpark(now);
+    if (out.serving.value_or(false)) role_->begin_serving(now);
   }
   if (replica_->failure() && !failed_) {
     fail(std::string(cluster::log_entry_error_text(replica_->failure()->error)) + " at index " +
          std::to_string(replica_->failure()->index));
   }
-  count_memory();
+  STATOR_ASSERT(failed_ || replica_->leads() == (lead_term_ != 0), "a turn ends in the behaviour of Raft's role");
+  if (failed_) memory_.reset();  // it would never give its part back
+  // A snapshot needs a moment without a new block to begin.
+  if (memory_) memory_->end_turn(snapshots_.is_opening_again());
+  role_->end_turn();
   if (owner_follows_turns_) end_turn();
   return true;
 }
@@ -279,30 +196,28 @@ void ReplicaDriver::end_turn() {
 // --- inputs
 // -----------------------------------------------------------------------------------------------------------
 
-void ReplicaDriver::handle(WriteCall& call, uint64_t now) {
-  if (failed_ || !replica_->serving()) return refuse_or_park(std::move(call));
-  if (const auto reason = call.ticket.reason_to_drop(timer_.now()); reason != model::ShedReason::kNone) [[unlikely]]
-    return call.done(api::Failure(shed_work(services_.readers, call.ticket, reason)));
-  cluster::Command command{next_token_++, std::move(call.action), call.id, call.repeated};
+cluster::Token ReplicaDriver::add_client(Client client) {
+  STATOR_ASSERT(lead_term_ != 0 && replica_->serving(), "only a leader that serves takes requests");
+  clients_.emplace(next_token_, std::move(client));
+  return next_token_++;
+}
+
+void ReplicaDriver::submit(WriteCall& call, uint64_t now) {
+  const cluster::Token token = add_client(Writer{std::move(call.done), timer_.watch(std::move(call.ticket.trace))});
+  cluster::Command command{token, std::move(call.action), call.id, call.repeated};
   command.attempt = call.attempt;
   command.refusal = std::move(call.refusal);
-  clients_.emplace(command.token, Writer{std::move(call.done), timer_.watch(std::move(call.ticket.trace))});
   replica_->submit(std::move(command), now);
 }
 
-void ReplicaDriver::handle(ReadCall& call, uint64_t now) {
-  if (failed_ || !replica_->serving()) return refuse_or_park(std::move(call));
-  cluster::Token token = next_token_++;
+void ReplicaDriver::submit(ReadCall& call, uint64_t now) {
   call.ticket.enter(model::RequestPhase::kReplication, timer_.now());
-  replica_->read(token, now, call.voucher);
-  clients_.emplace(token, std::move(call));
+  const raft::ReadVoucher voucher = call.voucher;
+  replica_->read(add_client(std::move(call)), now, voucher);
 }
 
-void ReplicaDriver::handle(MetadataCall& call, uint64_t now) {
-  if (failed_ || !replica_->serving()) return refuse_or_park(std::move(call));
-  cluster::Command command{next_token_++, cluster::action::Metadata{std::move(call.command)}};
-  clients_.emplace(command.token, Writer{std::move(call.done)});
-  replica_->submit(std::move(command), now);
+void ReplicaDriver::submit(MetadataCall& call, uint64_t now) {
+  replica_->submit({add_client(Writer{std::move(call.done)}), cluster::action::Metadata{std::move(call.command)}}, now);
 }
 
 void ReplicaDriver::handle(RowsLoaded& loaded, uint64_t now) {
@@ -331,7 +246,7 @@ void ReplicaDriver::handle(Applied& applied, uint64_t now) {
   const auto later = std::ranges::upper_bound(new_ranges_, applied.index, {}, &NewRange::index);
   tell(event::Applied{.splits = {new_ranges_.begin(), later}});
   new_ranges_.erase(new_ranges_.begin(), later);
-  if (LeaderRole* role = leader_role()) role->observe(state_.space);
+  role_->observe();
 }
 
 void ReplicaDriver::handle(ItemsSynced& synced, uint64_t now) {
@@ -342,7 +257,6 @@ void ReplicaDriver::handle(ItemsSynced& synced, uint64_t now) {
 }
 
 void ReplicaDriver::handle(Configure& configure, uint64_t now) { replica_->configure(configure.table, now); }
-void ReplicaDriver::handle(Campaign&, uint64_t now) { replica_->campaign(now); }
 void ReplicaDriver::handle(Tick& tick, uint64_t now) {
   if (failed_) return;  // its heartbeats would keep the others from electing a leader that works
   for (uint32_t i = 0; i < tick.count; ++i) replica_->tick(now);
@@ -353,33 +267,17 @@ void ReplicaDriver::handle(Tick& tick, uint64_t now) {
     if (auto* writer = std::get_if<Writer>(&client)) timer_.update(writer->watch);
   }
 }
-void ReplicaDriver::handle(Step& step, uint64_t now) {
-  if (failed_) return;
-  model::ReplicaId from = step.message.from;
-  auto* append = std::get_if<raft::Append>(&step.message.body);
-  const auto* chunk = std::get_if<raft::SnapshotChunk>(&step.message.body);
-  raft::Index commit = append ? append->commit : chunk ? chunk->meta.index : 0;
-  // A heartbeat's commit index is never above what its receiver has acknowledged.
-  const auto* heartbeat = std::get_if<raft::Heartbeat>(&step.message.body);
-  const raft::Index acknowledged = heartbeat && step.message.to == address_.replica ? heartbeat->commit : 0;
-  ReplicaRoom* room = services_.room.get();
-  const bool admitted = !append || !room || room->admit(*append, replica_->node().last_index());
-  const raft::Violation violation = admitted ? replica_->step(std::move(step.message), now) : raft::Violation::kNone;
-  if (violation != raft::Violation::kNone) [[unlikely]] {
-    static monitoring::LogLimiter limiter;
-    limiter.log_error("a message is dropped, because a replica {} partition={} replica={} leader={} term={}",
-                      raft::describe_violation(violation), address_.partition.value, from.value, replica_->leader().value,
-                      replica_->node().term());
-  }
-  if (from != replica_->leader()) return;
-  if (acknowledged > replica_->node().last_index()) {
-    // After a power loss a start takes a lost end of the log for a torn write. The leader would never send those entries again.
-    const storage::Error lost{storage::ErrorCode::kLogDamaged, "The Raft log has lost entries that this node had acknowledged",
-                              services_.store.folder().log_path()};
-    services_.store.items().engine().stripe(0).tell_damage(lost);
-    return fail(lost.text());
-  }
-  turn_.has_leader_contact = !room || !room->is_paused();  // so that a paused follower stops serving reads
+void ReplicaDriver::step(raft::Message message, uint64_t now) {
+  const model::ReplicaId from = message.from;
+  const raft::Violation violation = replica_->step(std::move(message), now);
+  if (violation == raft::Violation::kNone) [[likely]] return;
+  static monitoring::LogLimiter limiter;
+  limiter.log_error("a message is dropped, because a replica {} partition={} replica={} leader={} term={}",
+                    raft::describe_violation(violation), address_.partition.value, from.value, replica_->leader().value,
+                    replica_->node().term());
+}
+void ReplicaDriver::heard_from_leader(bool has_contact, raft::Index commit) {
+  turn_.has_leader_contact = has_contact;
   turn_.committed = std::max(turn_.committed, commit);
 }
 void ReplicaDriver::handle(PeerLost& lost, uint64_t now) {
@@ -401,35 +299,8 @@ void ReplicaDriver::handle(NodeHung&, uint64_t) {
   abandon_clients();
   clients_ = std::move(ignored);
 }
-void ReplicaDriver::handle(Transfer& transfer, uint64_t now) {
-  if (!transfer.urgent) return replica_->offer_leadership(transfer.to, now);
-  (void)replica_->transfer_leadership(transfer.to, now);  // whoever wished it sees what came of it
-}
-void ReplicaDriver::handle(LeaderInput& input, uint64_t) {
-  if (LeaderRole* role = leader_role()) {
-    role->handle(input);
-    if (services_.room) services_.room->set_stalled_backlog(role->has_stalled_backlog());
-    return;
-  }
-  refuse(std::move(input));
-}
 void ReplicaDriver::handle(Room&, uint64_t) { submit_stalled(); }
 void ReplicaDriver::handle(Run& run, uint64_t) { run.function(); }
-
-// Without a leader a request waits for one: the SDKs' own retries are too short for it (docs/internals/protocols.md,
-// protocol 15). The gateway's deadline answers what waits too long.
-void ReplicaDriver::refuse_or_park(ReplicaInput input) {
-  const std::vector<model::ReplicaId>& voters = replica_->node().membership().voters;
-  const bool alone = voters.size() == 1 && voters.front() == address_.replica;
-  if (failed_ || !alone || parked_.size() >= kParkedCallsMax) return refuse(std::move(input));
-  parked_.push_back(std::move(input));
-}
-
-void ReplicaDriver::unpark(uint64_t now) {
-  for (ReplicaInput& input : std::exchange(parked_, {})) {
-    if (!defer(input)) std::visit([&](auto& kind) { handle(kind, now); }, input);
-  }
-}
 
 // --- outputs
 // ----------------------------------------------------------------------------------------------------------
@@ -437,15 +308,14 @@ void ReplicaDriver::unpark(uint64_t now) {
 void ReplicaDriver::change_role(const raft::SoftState& soft) {
   tell(event::RoleChanged{soft});
   const raft::Term term = soft.role == raft::Role::kLeader ? soft.term : 0;
-  if (term == (leading_ ? leading_->term : 0)) return;
-  leading_.reset();
-  if (services_.room) services_.room->set_stalled_backlog(false);
-  if (term != 0) leading_ = Leading{.term = term, .role = owner_->make_leader_role(*replica_)};
+  if (std::exchange(lead_term_, term) == term) return;
+  role_.reset();  // a leader's upkeep ends before that of the next term begins
+  role_ = become_(term);
 }
 
 void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
   if (out.soft_state) change_role(*out.soft_state);
-  if (LeaderRole* role = leader_role(); role && (out.serving || out.state_changed)) role->observe(state_.space);
+  if (out.serving || out.state_changed) role_->observe();
   if (out.serving) tell(event::ServingChanged{});
   // Sent first: the others work while this one syncs.
   if (!out.messages.empty()) {
@@ -463,7 +333,7 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
   for (const raft::SnapshotRequest& request : out.snapshot_requests) snapshots_.request(request);
   if (out.snapshot_abandoned) snapshots_.abandon();
   for (raft::SnapshotPiece& piece : out.snapshot_pieces) snapshots_.store(std::move(piece));
-  if (!out.loads.empty()) load(std::move(out.loads));
+  if (!out.loads.empty()) load_for_next_turn(std::move(out.loads));
   for (cluster::RequestLoad& wanted : out.request_loads) load(std::move(wanted));
   for (const raft::LogRead& read : out.log_reads) pace_log_read(read);
   for (cluster::Token token : out.reads) start_read(token);
@@ -471,10 +341,10 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
   if (out.cut_log) cut_log(*out.cut_log);
 }
 
+// A leader's next turn responds to clients, which their HTTP thread can do without another hand-over.
+TurnPlace ReplicaDriver::place_after_disk() const { return {.queue = lead_term_ != 0 ? home_ : nullptr}; }
+
 void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
-  // After its sync a follower's turn usually only acknowledges, which takes the committer less time than waking a thread.
-  const TurnPass* pass = TurnPass::current();
-  const bool in_place = pass && pass->in_place() && services_.sender && address_.partition && !replica_->leads();
   for (cluster::PersistWork& work : works) {
     if (snapshots_.installing()) {
       held_.push_back(std::move(work));
@@ -484,10 +354,10 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
       snapshots_.install(std::move(work));
       continue;
     }
-    if (leading_ && !leading_->commit_wait.is_timing() && !work.entries.empty()) {
+    if (CommitWait* wait = role_->commit_wait(); wait && !wait->is_timing() && !work.entries.empty()) {
       uint64_t bytes = 0;
       for (const raft::Entry& entry : work.entries) bytes += entry.data ? entry.data->size() : 0;
-      leading_->commit_wait.proposed(work.entries.back().index, bytes, os::WorkClock::now());
+      wait->proposed(work.entries.back().index, bytes, os::WorkClock::now());
     }
     storage::Submission submission;
     submission.update.replica = address_;
@@ -496,9 +366,11 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
     submission.awaits_company = !early_answers_.empty();
     submitted_id_ = work.id;
     timer_.sync_started(work.id);
-    submission.committed = [mailbox = mailbox_, id = work.id, in_place](const storage::Result<void>& result) {
-      if (!mailbox->push_quietly(Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())})) return;
-      in_place && WakeBatch::current() ? WakeBatch::current()->add_in_place(mailbox) : mailbox->wake();
+    TurnPlace place = place_after_disk();
+    // After its sync a follower's turn usually only acknowledges, which takes the committer less time than waking a thread.
+    place.here = lead_term_ == 0 && TurnPass::current() && services_.sender && address_.partition;
+    submission.committed = [mailbox = mailbox_, id = work.id, place = std::move(place)](const storage::Result<void>& result) {
+      push_result(*mailbox, Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())}, place);
     };
     stalled_log_.push_back(std::move(submission));
   }
@@ -512,7 +384,7 @@ void ReplicaDriver::apply(std::vector<cluster::ApplyWork> works) {
     const bool split = state_.applied.range_epoch != work.state.range_epoch;
     state_.applied = std::move(work.state);
     const cluster::AppliedState& now = state_.applied;
-    if (leading_) leading_->commit_wait.committed(now.index, timer_.now());
+    if (CommitWait* wait = role_->commit_wait()) wait->committed(now.index, timer_.now());
     if (split) new_ranges_.push_back({now.index, now.range, now.range_epoch});
     storage::ApplyBatch batch;
     batch.state = state_;
@@ -530,8 +402,8 @@ void ReplicaDriver::apply(std::vector<cluster::ApplyWork> works) {
       handle(applied, wall_clock_micros());
       continue;
     }
-    auto applied = [mailbox = mailbox_, index = now.index](const storage::Result<void>& result) {
-      mailbox->push(Applied{index, result.ok() ? std::nullopt : std::optional(result.error())});
+    auto applied = [mailbox = mailbox_, index = now.index, place = place_after_disk()](const storage::Result<void>& result) {
+      push_result(*mailbox, Applied{index, result.ok() ? std::nullopt : std::optional(result.error())}, place);
     };
     stalled_apply_.emplace_back(std::move(batch), std::move(applied));
   }
@@ -617,7 +489,8 @@ void ReplicaDriver::answer(cluster::Answered answered) {
   STATOR_ASSERT(!client.empty(), "a token is answered once");
   if (auto* writer = std::get_if<Writer>(&client.mapped())) {
     timer_.update(writer->watch);
-    if (leading_ && writer->watch.trace) writer->watch.trace->add_wait(leading_->commit_wait.since(writer->watch.arrival));
+    const CommitWait* wait = role_->commit_wait();
+    if (wait && writer->watch.trace) writer->watch.trace->add_wait(wait->since(writer->watch.arrival));
     run_request_step(writer->watch.trace != nullptr, [&] { writer->done(std::move(answered.result)); });
     return;
   }
@@ -652,8 +525,8 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
   loader->mailbox = mailbox_;
   loader->load_rest = [this](RowLoader::Loads rest) { load_rest(std::move(rest)); };
   timer_.set_loading(true);
-  if (TurnPass* pass = TurnPass::current())
-    (void)pass->try_here(services_.readers, [&loader, &loads] { loader->run(loads, RowLoader::Place::kInTurn); }, loads.size());
+  if (TurnPass::current())
+    (void)services_.readers.try_here([&loader, &loads] { loader->run(loads, RowLoader::Place::kInTurn); }, loads.size());
   if (!loads.empty()) loader->submit(std::move(loads), RowLoader::Place::kReader);
 }
 
@@ -661,7 +534,12 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
 void ReplicaDriver::load_rest(std::vector<cluster::RowLoad> loads) {
   const cluster::Overlay& overlay = static_cast<const cluster::ItemMachine&>(replica_->machine()).overlay();
   std::erase_if(loads, [&](const cluster::RowLoad& load) { return !overlay.expects(load.key, load.load); });
-  if (!loads.empty()) load(std::move(loads));
+  if (!loads.empty()) load_for_next_turn(std::move(loads));
+}
+
+void ReplicaDriver::load_for_next_turn(std::vector<cluster::RowLoad> loads) {
+  load(std::move(loads));
+  mailbox_->wake();
 }
 
 void ReplicaDriver::load(cluster::RequestLoad load) {
@@ -692,57 +570,7 @@ void ReplicaDriver::start_read(cluster::Token token) {
   submit_read(services_.readers, std::move(read));
 }
 
-// --- waits for the node's memory, before writes are evaluated and before the log is read
-
-// A replica that holds next to nothing may always evaluate small items, so large writes to other tables do not hold it up.
-bool ReplicaDriver::has_memory_for(const ReplicaInput& input, uint64_t reserved_until) {
-  if (!memory_ || !replica_->serving()) return true;
-  const uint64_t held = memory_->count_writes();
-  if (memory_->has_half_of_writes()) return false;
-  return !services_.memory->writes->budget().is_full() || held < reserved_until || (held == 0 && !is_long_input(input));
-}
-
-bool ReplicaDriver::defer(ReplicaInput& input) {
-  auto* write = std::get_if<WriteCall>(&input);
-  if (write == nullptr && !std::holds_alternative<RowsLoaded>(input)) return false;
-  if (deferred_.empty() && has_memory_for(input)) return false;
-  if (write != nullptr && !deferred_.empty() && timer_.now() - deferred_.front().second > kWriteWaitMax) {
-    write->done(api::Failure(shed_work(services_.readers, write->ticket, model::ShedReason::kOverloaded)));
-  } else {
-    deferred_.emplace_back(std::move(input), timer_.now());
-  }
-  return true;
-}
-
-void ReplicaDriver::await_write_memory() {
-  if (std::exchange(awaits_write_memory_, true)) return;
-  services_.memory->writes->reserve(kWriteReservationBytes, [this, mailbox = mailbox_](os::MemoryLeasePtr lease) {
-    mailbox->push(Run{[this, lease = std::move(lease)] {
-      awaits_write_memory_ = false;
-      resume_deferred(true);
-    }});
-  });
-}
-
-// A replica that is `admitted` uses up its reservation even if others have filled the budget again, so each gets its turn.
-void ReplicaDriver::resume_deferred(bool admitted) {
-  const uint64_t now = wall_clock_micros();
-  const uint64_t reserved_until = admitted && memory_ ? memory_->count_writes() + kWriteReservationBytes : 0;
-  for (; !deferred_.empty() && has_memory_for(deferred_.front().first, reserved_until); deferred_.pop_front())
-    std::visit([&](auto& kind) { handle(kind, now); }, deferred_.front().first);
-}
-
-void ReplicaDriver::count_memory() {
-  if (failed_) memory_.reset();  // it would never give its part back
-  // A snapshot needs a moment without a new block to begin.
-  if (memory_) memory_->end_turn(snapshots_.is_opening_again());
-  if (deferred_.empty()) return;
-  if (has_memory_for(deferred_.front().first)) {
-    mailbox_->push(Run{[this] { resume_deferred(false); }});
-  } else if (memory_ && !memory_->has_half_of_writes()) {  // otherwise its own progress brings the next turn
-    await_write_memory();
-  }
-}
+// --- reads of the log
 
 // A node that is rebuilt asks for the logs of all its partitions at once, which would take the whole disk from clients.
 void ReplicaDriver::pace_log_read(const raft::LogRead& read) {

@@ -1,11 +1,11 @@
-// ReplicaDriver: carries a cluster::Replica: hands it what the mailbox holds and carries out what it asks
-// for: the committer syncs, the applier writes, readers load, clients are answered. No decisions: those are
-// the replica's. Belongs to one actor and runs on its thread; never blocks.
+// ReplicaDriver: the state of a partition actor in both of its roles (role.h). It hands inputs to a cluster::Replica and carries
+// out what that asks for: the committer syncs, the applier writes, readers load, clients are answered. No decisions: those are the
+// replica's. Only the actor's turns use it; never blocks.
 #pragma once
 
 #include <algorithm>
 #include <deque>
-#include <list>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "actors/replica/commit_wait.h"
+#include "actors/replica/role.h"
 #include "actors/replica/write_timer.h"
 #include "actors/runtime/mailbox.h"
 #include "actors/replica/replica_input.h"
@@ -29,6 +29,8 @@
 namespace stator::actors {
 
 class ReplicaRoom;
+class TurnQueue;
+struct TurnPlace;
 
 // Answers an input that came after the end: calls hear that they may be tried again.
 void refuse(ReplicaInput&& input);
@@ -102,6 +104,12 @@ struct Closed {
 using ReplicaEvent = std::variant<event::RoleChanged, event::ServingChanged, event::StateChanged, event::Applied,
                                   event::TurnEnded, event::Failed, event::Closed>;
 
+// What the owner gives a leader for its term. Both are null in the metadata group.
+struct OwnedForTerm {
+  std::unique_ptr<Upkeep> upkeep = nullptr;
+  std::shared_ptr<void> listing = nullptr;  // in LedPartitions
+};
+
 // All calls come from the thread that runs the replica's turn, one at a time.
 class ReplicaOwner {
  public:
@@ -109,13 +117,9 @@ class ReplicaOwner {
   virtual void handle(const cluster::Replica& replica, const ReplicaEvent& event) = 0;
   // Whether it wants event::TurnEnded, which costs a little in each turn. It is asked once.
   virtual bool follows_turns() const { return true; }
-  // Returns what the replica does as the leader of the term that it has just won, or null if there is nothing.
-  virtual std::unique_ptr<LeaderRole> make_leader_role(cluster::Replica& /*replica*/) { return nullptr; }
+  // The replica has won an election.
+  virtual OwnedForTerm begin_term(cluster::Replica& /*replica*/) { return {}; }
 };
-
-// Requests that came before the only voter serves wait here; more are refused (docs/internals/bounds.md). In a group of
-// several it may be another one that will lead: there requests wait at the router.
-inline constexpr size_t kParkedCallsMax = 10'000;
 
 class ReplicaDriver {
  public:
@@ -126,54 +130,67 @@ class ReplicaDriver {
   // Answers everything that still waits.
   ~ReplicaDriver();
 
-  // Takes what the mailbox holds and carries out what follows from it. Returns false, and keeps the inputs for the next call,
-  // if they bring large items (long_inputs.h) and `may_be_long` is false.
-  [[nodiscard]] bool drain(bool may_be_long);
+  // Changes the actor's behaviour, and returns the new role. The term is that of a leader, or 0 for a follower.
+  using Become = std::function<std::unique_ptr<Role>(raft::Term)>;
+  using InputHandler = std::function<void(ReplicaInput&, uint64_t now)>;
 
-  cluster::Replica& replica() { return *replica_; }
+  // The replica begins as a follower.
+  void start(Become become);
+  // One turn: gives what the mailbox holds to `handle`, and then carries out what follows from it. Returns false, and keeps the
+  // inputs for the next call, if they bring large items (long_inputs.h) and `may_be_long` is false.
+  [[nodiscard]] bool drain(const InputHandler& handle, bool may_be_long);
 
- private:
-  struct Writer {
-    net::Done done;
-    WriteTimer::Watch watch = {};
-  };
-  // What the driver has for one term as the leader.
-  struct Leading {
-    raft::Term term = 0;
-    CommitWait commit_wait = {};
-    std::unique_ptr<LeaderRole> role = nullptr;  // null in the metadata group
-  };
-  // A call that the replica holds, by its token.
-  using Client = std::variant<Writer, ReadCall>;
-
-  void tell(const ReplicaEvent& event) const { owner_->handle(*replica_, event); }
-  LeaderRole* leader_role() const { return leading_ ? leading_->role.get() : nullptr; }
-  void take_inputs();
-  // Passes the inputs to the replica. Returns false as drain() does.
-  bool handle_inputs(bool may_be_long);
-  void handle(WriteCall& call, uint64_t now);
-  void handle(ReadCall& call, uint64_t now);
-  void handle(MetadataCall& call, uint64_t now);
+  // The inputs that both roles take.
   void handle(RowsLoaded& loaded, uint64_t now);
   void handle(Persisted& persisted, uint64_t now);
   void handle(Applied& applied, uint64_t now);
   void handle(LogLoaded& loaded, uint64_t now);
   void handle(ItemsSynced& synced, uint64_t now);
   void handle(Configure& configure, uint64_t now);
-  void handle(Campaign&, uint64_t now);
   void handle(Tick& tick, uint64_t now);
-  void handle(Step& step, uint64_t now);
   void handle(PeerLost& lost, uint64_t now);
   void handle(Reconfigure& group, uint64_t now);
   void handle(BeReluctant& wish, uint64_t now);
   void handle(NodeHung&, uint64_t now);
-  void handle(Transfer& transfer, uint64_t now);
-  void handle(LeaderInput& input, uint64_t now);
   void handle(Room&, uint64_t now);
   void handle(Run& run, uint64_t now);
 
-  void refuse_or_park(ReplicaInput input);
-  void unpark(uint64_t now);
+  // --- For the roles
+
+  // The driver keeps the client until the replica has its result. REQUIRES: the replica serves.
+  void submit(WriteCall& call, uint64_t now);
+  void submit(ReadCall& call, uint64_t now);
+  void submit(MetadataCall& call, uint64_t now);
+  void step(raft::Message message, uint64_t now);
+  void heard_from_leader(bool has_contact, raft::Index commit);
+  OwnedForTerm begin_term() { return owner_->begin_term(*replica_); }
+  // Stops the replica for good.
+  void fail(const std::string& why);
+
+  bool has_failed() const { return failed_; }
+  cluster::Replica& replica() { return *replica_; }
+  const ReplicaServices& services() const { return services_; }
+  const std::shared_ptr<ReplicaMailbox>& mailbox() const { return mailbox_; }
+  storage::ReplicaAddress address() const { return address_; }
+  model::SpaceId space() const { return state_.space; }
+  os::WorkClock::time_point turn_began() const { return timer_.now(); }
+  // Null for group 0, which must never wait for tables, and after a failure.
+  ReplicaMemory* memory() { return memory_ ? &*memory_ : nullptr; }
+
+ private:
+  struct Writer {
+    net::Done done;
+    WriteTimer::Watch watch = {};
+  };
+  // A call that the replica holds, by its token.
+  using Client = std::variant<Writer, ReadCall>;
+
+  void tell(const ReplicaEvent& event) const { owner_->handle(*replica_, event); }
+  void take_inputs();
+  // Returns false as drain() does.
+  bool handle_inputs(const InputHandler& handle, bool may_be_long);
+  cluster::Token add_client(Client client);
+  TurnPlace place_after_disk() const;
   void end_turn();
   void change_role(const raft::SoftState& soft);
   void carry_out(cluster::ReplicaOutputs& out);
@@ -181,17 +198,12 @@ class ReplicaDriver {
   void apply(std::vector<cluster::ApplyWork> works);
   void create_half(cluster::NewHalf half, storage::ApplyBatch& batch);
   void load(std::vector<cluster::RowLoad> loads);
+  void load_for_next_turn(std::vector<cluster::RowLoad> loads);
   void load_rest(std::vector<cluster::RowLoad> loads);
   void load(cluster::RequestLoad load);
   void pace_log_read(const raft::LogRead& read);
   void read_log(const raft::LogRead& read);
   void start_log_read(const raft::LogRead& read, const os::MemoryLeasePtr& lease);
-  // Takes an input that would evaluate writes, if it has to wait for memory.
-  bool defer(ReplicaInput& input);
-  bool has_memory_for(const ReplicaInput& input, uint64_t reserved_until = 0);
-  void resume_deferred(bool admitted);
-  void await_write_memory();
-  void count_memory();
   void start_read(cluster::Token token);
   void cut_log(const cluster::LogCut& cut);
   void cut_log(const storage::LogBase& base);
@@ -199,7 +211,6 @@ class ReplicaDriver {
   void submit_stalled();
   void answer(cluster::Answered answered);
   void abandon_clients();
-  void fail(const std::string& why);
 
   const ReplicaServices services_;
   storage::PartitionState state_;
@@ -213,10 +224,7 @@ class ReplicaDriver {
   std::unordered_map<cluster::Token, Client> clients_;
   cluster::Token next_token_ = 1;
   WriteTimer timer_{services_.sender != nullptr};
-  std::deque<ReplicaInput> parked_;
-  std::optional<ReplicaMemory> memory_;  // none for group 0, which must never wait for tables, and after a failure
-  std::list<std::pair<ReplicaInput, os::WorkClock::time_point>> deferred_;  // each with its time of arrival
-  bool awaits_write_memory_ = false;
+  std::optional<ReplicaMemory> memory_;
   std::deque<storage::Submission> stalled_log_;  // the committer's queue was full
   std::vector<cluster::Answered> early_answers_;  // they wait until that is empty
   std::deque<std::pair<storage::ApplyBatch, storage::Applied>> stalled_apply_;
@@ -229,7 +237,10 @@ class ReplicaDriver {
   raft::Index applied_ = 0;  // as the replica was told
   std::vector<NewRange> new_ranges_;  // of splits that are being applied
   event::TurnEnded turn_;  // filled in during the turn
-  std::optional<Leading> leading_;  // empty unless the replica leads
+  Become become_;
+  std::unique_ptr<Role> role_;  // null only before start()
+  raft::Term lead_term_ = 0;  // of that role
+  std::shared_ptr<TurnQueue> home_;  // of the last HTTP thread that ran a turn, unless a long turn came later
   bool failed_ = false;
   bool started_ = false;  // the first turn has outputs without any input
 };

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "actors/replica/leader_role.h"
+#include "actors/replica/upkeep.h"
 #include "actors/runtime/mailbox.h"
 #include "api/answer.h"
 #include "api/operation.h"
@@ -117,6 +117,10 @@ struct Transfer {
   model::ReplicaId to;
   bool urgent = false;  // even if that discards a snapshot on its way
 };
+// The writes that wait for memory may go on. The reservation is null if memory has become free without one.
+struct WriteMemory {
+  os::MemoryLeasePtr reservation = nullptr;
+};
 struct Room {};  // a queue that was full has room again
 // Runs on the replica's actor: for what only it may read (group 0's tables).
 struct Run {
@@ -125,7 +129,8 @@ struct Run {
 
 using ReplicaInput =
     std::variant<WriteCall, ReadCall, MetadataCall, RowsLoaded, Persisted, Applied, LogLoaded, ItemsSynced, Configure, Campaign,
-                 Tick, Step, PeerLost, Reconfigure, BeReluctant, NodeHung, Transfer, LeaderInput, Room, Run>;
+                 Tick, Step, PeerLost, Reconfigure, BeReluctant, NodeHung, Transfer, WriteMemory, UpkeepTick, DesiredSplit,
+                 AwaitIndexes, Resume, Room, Run>;
 
 using ReplicaMailbox = Mailbox<ReplicaInput>;
 

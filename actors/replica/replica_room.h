@@ -35,7 +35,7 @@ class ReplicaRoom final : public cluster::SpaceRules {
   // As in cluster::Replica::set_tight_log_bytes().
   std::optional<uint64_t> tight_log_bytes() const { return *tight_log_bytes_.get(); }
 
-  // As in LeaderRole. While it holds, refuse() enforces the bound on marks, so that deletions can pass it.
+  // As in Upkeep. While it holds, refuse() enforces the bound on marks, so that deletions can pass it.
   bool has_stalled_backlog() const { return stalled_backlog_; }
 
   void set_stalled_backlog(bool stalled) { stalled_backlog_ = stalled; }

@@ -10,6 +10,7 @@
 #include "actors/replica/admission.h"
 #include "actors/replica/replica_driver.h"
 #include "actors/replica/turn_pass.h"
+#include "actors/replica/turn_queue.h"
 #include "net/gateway/dispatcher.h"
 #include "net/link/link_burst.h"
 #include "storage/engine/reader_pool.h"
@@ -18,14 +19,16 @@ namespace stator::actors {
 
 class RequestBatch final : public net::DispatchBatch {
  public:
-  // `readers` outlives the batch. `in_place`: this thread does what follows from its requests, too (turn_pass.h).
-  RequestBatch(storage::ReaderPool& readers, size_t reader_threads, bool in_place)
-      : reads_(readers, reader_threads, in_place), in_place_(in_place) {}
-  // For the link's thread, which leaves all reads to the readers so that it does not wait for the disk.
-  RequestBatch(storage::ReaderPool& readers, bool in_place) : reads_(readers, 1, false), in_place_(in_place) {}
+  // For an HTTP thread. `readers` outlives the batch.
+  RequestBatch(storage::ReaderPool& readers, size_t reader_threads, std::shared_ptr<TurnQueue> workers)
+      : reads_(readers, reader_threads, true), workers_(std::move(workers)) {}
+  // For the link's thread, which leaves all reads to the readers because all partitions share it.
+  explicit RequestBatch(storage::ReaderPool& readers) : reads_(readers, 1, false) {}
 
-  // The mailbox got its first input since it was emptied: wakes its actor at the flush.
-  void wake(std::shared_ptr<ReplicaMailbox> mailbox) noexcept { sleeping_.push_back(std::move(mailbox)); }
+  void set_thread(net::PostToThread post) override { home_ = workers_->add_thread(std::move(post)); }
+
+  // The mailbox got its first input since it was emptied. At the flush, this thread runs its actor if that is idle.
+  void wake(std::shared_ptr<MailboxBase> mailbox) noexcept { sleeping_.push_back(std::move(mailbox)); }
   void read(ReadCall call) { reads_.add(std::move(call)); }
   // For what goes to other nodes.
   net::LinkBurst& burst() { return burst_; }
@@ -33,15 +36,19 @@ class RequestBatch final : public net::DispatchBatch {
   void flush() override {
     burst_.flush();
     // An answer may come within this, and with it another flush.
-    if (!sleeping_.empty()) wake_all(std::exchange(sleeping_, {}), in_place_);
+    if (!sleeping_.empty()) {
+      TurnPass pass(home_);
+      for (const auto& mailbox : std::exchange(sleeping_, {})) TurnPass::wake(*mailbox, {.here = true});
+    }
     reads_.flush();
   }
 
  private:
   net::LinkBurst burst_;
-  std::vector<std::shared_ptr<ReplicaMailbox>> sleeping_;
+  std::vector<std::shared_ptr<MailboxBase>> sleeping_;
   ReadBatch reads_;
-  const bool in_place_;
+  const std::shared_ptr<TurnQueue> workers_;
+  std::shared_ptr<TurnQueue> home_;
 };
 
 }  // namespace stator::actors

@@ -1,29 +1,21 @@
 // The order in which a pass runs turns and hands over their work.
 #include "actors/replica/turn_pass.h"
 
+#include <algorithm>
+#include <caf/all.hpp>
 #include <span>
-#include <utility>
 
-#include "actors/replica/turns.h"
+#include "actors/replica/turn_queue.h"
 #include "actors/runtime/clock.h"
 #include "model/assert.h"
+#include "net/link/link_burst.h"
 
 namespace stator::actors {
 namespace {
 
-thread_local TurnPass* t_pass = nullptr;
-thread_local WakeBatch* t_wake_batch = nullptr;
+constexpr int kTurnsInARowMax = 4;  // of one actor; then others get the thread
 
-// The replicas have different queues if a process holds several nodes that wake each other directly, as tests do.
-void add_to_queue(std::span<const std::shared_ptr<Turns>> replicas) {
-  while (!replicas.empty()) {
-    TurnQueue& queue = replicas.front()->queue();
-    size_t count = 1;
-    while (count < replicas.size() && &replicas[count]->queue() == &queue) ++count;
-    queue.add(replicas.first(count));
-    replicas = replicas.subspan(count);
-  }
-}
+thread_local TurnPass* t_pass = nullptr;
 
 template <class Part>
 void remember_part(Part*& remembered, Part* part) {
@@ -33,40 +25,92 @@ void remember_part(Part*& remembered, Part* part) {
 
 }  // namespace
 
-TurnPass::TurnPass(std::atomic<int>* spare_workers) : spare_workers_(spare_workers), began_micros_(steady_micros()) {
-  STATOR_ASSERT(t_pass == nullptr, "a thread runs one pass at a time");
-  t_pass = this;
+TurnPass::TurnPass(std::shared_ptr<TurnQueue> home) : home_(std::move(home)) {
+  if (t_pass == nullptr) t_pass = this;
 }
 
 TurnPass::~TurnPass() {
-  STATOR_ASSERT(sender_ == nullptr && committer_ == nullptr, "a pass hands over its work");
+  if (t_pass != this) return;
+  for (const auto& [queue, actors] : for_queues_) queue->add(actors);
+  if (!due_.empty()) run_turns();
   t_pass = nullptr;
-  add_to_queue(due_);
 }
 
 TurnPass* TurnPass::current() { return t_pass; }
 
-bool TurnPass::is_nearly_over() const {
-  return turns_ != 0 && (turns_ + 1 >= kPassTurnsMax || steady_micros() - began_micros_ >= kPassMicrosMax);
+void TurnPass::around(const std::function<void()>& callbacks) {
+  TurnPass pass;
+  callbacks();
 }
 
-void TurnPass::run(Turns& replica, bool last) {
-  ++turns_;
-  in_last_turn_ = last;
-  replica.run();
+void TurnPass::wake(MailboxBase& mailbox, const TurnPlace& place) noexcept {
+  if (t_pass == nullptr) return mailbox.wake();
+  t_pass->place_ = &place;
+  mailbox.wake();
+  t_pass->place_ = nullptr;
 }
 
-void TurnPass::finish() noexcept {
-  // On CAF's workers, replicas that the turns have woken go to the queue, where other workers can share them.
+caf::execution_unit& TurnPass::unit_for(TurnQueue& workers) {
+  if (t_pass != nullptr && t_pass->adopt(workers)) return *t_pass;
+  return workers;
+}
+
+// The workers differ if a process holds several nodes that wake each other directly, as tests do.
+bool TurnPass::adopt(TurnQueue& workers) {
+  if (workers_ != nullptr) return workers_ == &workers;
+  workers_ = &workers;
+  system_ = &workers.system();
+  return true;
+}
+
+void TurnPass::exec_later(caf::resumable* actor) {
+  if (running_ || (place_ != nullptr && place_->here)) return due_.push_back(actor);
+  const std::shared_ptr<TurnQueue> queue = place_ != nullptr && place_->queue ? place_->queue : workers_->shared_from_this();
+  auto group = std::ranges::find(for_queues_, queue, [](const auto& one) -> const auto& { return one.first; });
+  if (group == for_queues_.end()) group = for_queues_.insert(group, {queue, {}});
+  group->second.push_back(actor);
+}
+
+void TurnPass::add(TurnQueue& workers, std::vector<caf::resumable*> actors) {
+  STATOR_ASSERT(t_pass == this && workers_ == nullptr, "a queue has a pass to itself");
+  adopt(workers);
+  due_ = std::move(actors);
+}
+
+void TurnPass::run_turns() {
+  running_ = true;
+  net::LinkBurst responses;
+  const net::LinkBurst::Use use(responses);
+  const uint64_t end_micros = steady_micros() + kPassMicrosMax;
   size_t taken = 0;
-  for (bool over = !in_place(); !over && taken < due_.size();) {
-    const std::shared_ptr<Turns> replica = std::move(due_[taken++]);
-    over = is_nearly_over();
-    run(*replica, over || taken == due_.size());
+  for (bool over = false; !over && taken < due_.size();) {
+    over = ++taken == kPassTurnsMax || (taken > 1 && steady_micros() >= end_micros);
+    keep_first(over ? taken : kPassTurnsMax);
+    in_last_turn_ = taken == due_.size();
+    resume(due_[taken - 1]);
   }
-  due_.erase(due_.begin(), due_.begin() + static_cast<ptrdiff_t>(taken));
   start_writes();
   if (reads_) reads_->flush();
+  keep_first(taken);
+}
+
+// The workers get the others.
+void TurnPass::keep_first(size_t count) {
+  if (due_.size() <= count) return;
+  workers_->add(std::span(due_).subspan(count));
+  due_.resize(count);
+}
+
+// As in CAF's worker, the reference that came with the actor stays with it for as long as it is scheduled.
+void TurnPass::resume(caf::resumable* actor) {
+  for (int turn = 0; turn < kTurnsInARowMax; ++turn) {
+    if (actor->resume(this, 1) != caf::resumable::resume_later) {
+      leaves_to_worker_ = false;
+      return intrusive_ptr_release(actor);
+    }
+    if (std::exchange(leaves_to_worker_, false)) return system().scheduler().enqueue(actor);
+  }
+  due_.push_back(actor);
 }
 
 void TurnPass::start_soon(MessageSender* sender, storage::Committer* committer) {
@@ -86,39 +130,9 @@ void TurnPass::start_writes() {
   if (committer_ != nullptr) std::exchange(committer_, nullptr)->wake();
 }
 
-bool TurnPass::try_here(storage::ReaderPool& readers, const std::function<void()>& job, size_t reads) {
-  if (in_place()) return readers.try_here(job, reads);
-  const bool done = spare_workers_->fetch_sub(1, std::memory_order_relaxed) > 0 && readers.try_here(job, reads);
-  spare_workers_->fetch_add(1, std::memory_order_relaxed);
-  return done;
-}
-
 void TurnPass::read(storage::ReaderPool& readers, ReadCall call) {
   if (!reads_) reads_.emplace(readers, kPassTurnsMax, /*in_place=*/false);  // this may be the link's thread
   reads_->add(std::move(call));
-}
-
-WakeBatch::WakeBatch() : outer_(std::exchange(t_wake_batch, this)) {}
-
-WakeBatch::~WakeBatch() {
-  t_wake_batch = outer_;
-  add_to_queue(due_);
-  if (!in_place_.empty()) wake_all(in_place_, /*in_place=*/true);
-}
-
-WakeBatch* WakeBatch::current() { return t_wake_batch; }
-
-void WakeBatch::around(const std::function<void()>& callbacks) {
-  WakeBatch batch;
-  callbacks();
-}
-
-void wake_all(const std::vector<std::shared_ptr<ReplicaMailbox>>& mailboxes, bool in_place) noexcept {
-  WakeBatch batch;
-  std::optional<TurnPass> pass;
-  if (in_place && t_pass == nullptr) pass.emplace(nullptr);
-  for (const auto& mailbox : mailboxes) mailbox->wake();
-  if (pass) pass->finish();
 }
 
 }  // namespace stator::actors

@@ -1,98 +1,87 @@
-// TurnPass: one thread runs the short turns of many replicas, and hands over their work together: one wake-up of the committer
-// and hence one sync, one frame for each peer, and shared jobs for the readers. A pass never waits for more input.
+// TurnPass: the CAF execution unit with which a thread runs the short turns of idle actors itself. CAF hands it each idle actor
+// that the thread wakes, and guarantees that nobody else runs that one meanwhile. A busy actor only gets the message.
 //
-// WakeBatch is its counterpart for threads that only deliver input. Both belong to the thread that creates them.
+// A pass is a scope, and does its work at the end. It hands over what its turns have produced together: one wake-up of the
+// committer and hence one sync, one frame for each peer, and shared jobs for the readers. It never waits for more input. If
+// scopes are nested, the outermost counts.
 #pragma once
 
-#include <atomic>
+#include <caf/execution_unit.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "actors/replica/read_batch.h"
 #include "actors/replica/replica_driver.h"
-#include "net/link/link_burst.h"
+#include "actors/runtime/mailbox.h"
 
 namespace stator::actors {
 
-class Turns;
+class TurnQueue;
 
-// These bound the time for which the first turn's work is held back, and for which the thread does nothing else.
+// The workers take what exceeds either bound. So a thread that all partitions share, such as the link's, is no bottleneck.
 inline constexpr size_t kPassTurnsMax = 64;
 inline constexpr uint64_t kPassMicrosMax = 4'000;
 
-class TurnPass {
+// Where an idle actor takes its next turn. By default that is on the workers, unless a turn of a pass has woken it.
+struct TurnPlace {
+  bool here = false;                           // on the thread that wakes it, if that is in a pass
+  std::shared_ptr<TurnQueue> queue = nullptr;  // otherwise, on the thread of this queue
+};
+
+class TurnPass final : public caf::execution_unit {
  public:
-  // On one of CAF's workers, `spare_workers` counts how many more of them may read rows. It is null on other threads, which work
-  // in place. REQUIRES: the thread is in no pass, and holds no lock.
-  explicit TurnPass(std::atomic<int>* spare_workers);
-  // Replicas that still wait go to their queue.
-  ~TurnPass();
+  // `home` is this thread's queue, if it has one. REQUIRES: the thread holds no lock if it wakes an actor `here`.
+  explicit TurnPass(std::shared_ptr<TurnQueue> home = nullptr);
+  ~TurnPass() override;
   TurnPass(const TurnPass&) = delete;
   TurnPass& operator=(const TurnPass&) = delete;
 
-  // This thread's pass, or null.
+  // This thread's pass, or null. A long turn has none.
   static TurnPass* current();
-  bool in_place() const { return spare_workers_ == nullptr; }
-  // Whether the next turn has to be the last.
-  bool is_nearly_over() const;
+  // Runs `callbacks` within a pass. This is the storage::CallbackScope of a node.
+  static void around(const std::function<void()>& callbacks);
+  static void wake(MailboxBase& mailbox, const TurnPlace& place) noexcept;
+  // The unit that this thread names when it sends a message to an actor of `workers`.
+  static caf::execution_unit& unit_for(TurnQueue& workers);
 
-  void add(std::shared_ptr<Turns> replica) { due_.push_back(std::move(replica)); }
-  // `last`: no other turn is known to follow.
-  void run(Turns& replica, bool last);
-  // Runs the replicas that were added, as far as the bounds allow, and hands over all work.
-  void finish() noexcept;
+  void exec_later(caf::resumable* actor) override;
+  // Takes over actors that have waited in a queue.
+  void add(TurnQueue& workers, std::vector<caf::resumable*> actors);
 
+  // --- For turns
+
+  const std::shared_ptr<TurnQueue>& home() const { return home_; }
+  // The running actor's next message is handled by a worker, outside any pass.
+  void leave_to_worker() { leaves_to_worker_ = true; }
   // A turn has queued messages or log writes. Outside a pass, and in its last turn, they start at once, so that peers and the
   // disk work while the turn applies entries. Either argument may be null.
   static void start_soon(MessageSender* sender, storage::Committer* committer);
-  // Like ReaderPool::try_here(), but never takes CAF's last worker, so that Raft goes on if the disk hangs.
-  [[nodiscard]] bool try_here(storage::ReaderPool& readers, const std::function<void()>& job, size_t reads);
   // A turn has confirmed a read.
   void read(storage::ReaderPool& readers, ReadCall call);
 
  private:
+  bool adopt(TurnQueue& workers);
+  void run_turns();
+  void resume(caf::resumable* actor);
+  void keep_first(size_t count);
   void start_writes();
 
-  std::atomic<int>* const spare_workers_;
-  const uint64_t began_micros_;
-  size_t turns_ = 0;
+  const std::shared_ptr<TurnQueue> home_;
+  TurnQueue* workers_ = nullptr;      // of the first actor
+  const TurnPlace* place_ = nullptr;  // during wake()
+  std::vector<caf::resumable*> due_;  // for this thread
+  std::vector<std::pair<std::shared_ptr<TurnQueue>, std::vector<caf::resumable*>>> for_queues_;
+  bool running_ = false;
   bool in_last_turn_ = false;
-  std::vector<std::shared_ptr<Turns>> due_;
+  bool leaves_to_worker_ = false;
   MessageSender* sender_ = nullptr;          // has queued messages
   storage::Committer* committer_ = nullptr;  // has queued writes
   std::optional<ReadBatch> reads_;
-  net::LinkBurst responses_;
-  const net::LinkBurst::Use use_responses_{responses_};
 };
-
-// The replicas that this thread wakes while a WakeBatch exists are scheduled together at its end. Batches may be nested.
-class WakeBatch {
- public:
-  WakeBatch();
-  ~WakeBatch();
-  WakeBatch(const WakeBatch&) = delete;
-  WakeBatch& operator=(const WakeBatch&) = delete;
-
-  // This thread's innermost batch, or null.
-  static WakeBatch* current();
-  // Runs `callbacks` within a batch. This is the storage::CallbackScope of a node.
-  static void around(const std::function<void()>& callbacks);
-
-  void add(std::shared_ptr<Turns> replica) { due_.push_back(std::move(replica)); }
-  // This thread itself runs the mailbox's replica, at the end of the batch.
-  void add_in_place(std::shared_ptr<ReplicaMailbox> mailbox) { in_place_.push_back(std::move(mailbox)); }
-
- private:
-  WakeBatch* const outer_;
-  std::vector<std::shared_ptr<Turns>> due_;
-  std::vector<std::shared_ptr<ReplicaMailbox>> in_place_;
-};
-
-// Wakes the replicas whose mailboxes have filled. `in_place`: this thread runs their turns.
-void wake_all(const std::vector<std::shared_ptr<ReplicaMailbox>>& mailboxes, bool in_place) noexcept;
 
 }  // namespace stator::actors

@@ -1,62 +1,79 @@
-// Turns: the right to run a replica's driver, one thread at a time. Short turns run in passes over many replicas (turn_pass.h):
-// on the thread that brought the work if it works in place, and otherwise from the node's queue (turn_queue.h). A turn that may
-// be long runs alone, on the replica's own actor. Any thread.
+// What the actors on the request path have in common: how their mailbox wakes them, and which of their turns may be part of a
+// pass (turn_pass.h). Only their own source files include this, as it needs CAF's headers.
 #pragma once
 
-#include <atomic>
+#include <chrono>
+#include <cstdint>
 #include <memory>
+#include <utility>
 
-#include "actors/replica/replica_driver.h"
+#include "actors/replica/turn_pass.h"
 #include "actors/replica/turn_queue.h"
+#include "actors/runtime/actor_workers.h"
+#include "actors/runtime/clock.h"
+#include "actors/runtime/protocol.h"
+#include "actors/runtime/scheduler.h"
 #include "actors/runtime/waker.h"
-#include "os/mutex.h"
+#include "net/link/link_burst.h"
 
 namespace stator::actors {
 
-// The actor that a Turns belongs to. For each wake() it calls Turns::run_on_actor() once.
-class TurnsActor : public Waker {
+template <class Protocol>
+class DrainWaker final : public Waker {
  public:
-  // Called by whichever thread ran the turn, in the order of the turns.
-  virtual void role_changed(bool leads) = 0;
-};
+  DrainWaker(Protocol actor, std::shared_ptr<TurnQueue> workers) : actor_(std::move(actor)), workers_(std::move(workers)) {}
 
-class Turns final : public Waker, public std::enable_shared_from_this<Turns> {
- public:
-  Turns(std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue)
-      : queue_(std::move(queue)), driver_(std::move(driver)) {}
-  // Before the first wake(): whose actor it is.
-  void belongs_to(std::unique_ptr<TurnsActor> actor) { actor_ = std::move(actor); }
-  TurnQueue& queue() const { return *queue_; }
-
-  // There is something in the mailbox. A thread that is running a turn of this replica takes another one. Otherwise the replica
-  // joins this thread's pass or WakeBatch, or the queue.
-  void wake() override;
-  // Asks the actor to exit, which then calls close().
-  void end() override { actor_->end(); }
-  // Takes a few turns, and schedules the rest. Returns at once if another thread is running them. An exception ends the
-  // process on whichever thread this runs, because the replica may be half changed.
-  void run() noexcept;
-  void run_on_actor() { queue_->run_on_actor(*this); }
-
-  // The driver ends, after the turn that is run now.
-  void close();
+  void wake() override { actor_->eq_impl(caf::make_message_id(), nullptr, &TurnPass::unit_for(*workers_), message::Drain{}); }
+  void end() override { caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown); }
 
  private:
-  friend class TurnQueue;
+  const Protocol actor_;
+  const std::shared_ptr<TurnQueue> workers_;
+};
 
-  // False: the turn may be long, and this thread is in a pass.
-  bool take_turn();
+// Part of an actor's state.
+class Turns {
+ public:
+  // Handles a Drain. `turn(may_be_long)` returns false if it has left its input alone because that may take long. A worker then
+  // takes the turn, outside any pass.
+  template <class Turn>
+  void take(caf::scheduled_actor& self, const Turn& turn) {
+    TurnPass* const pass = TurnPass::current();
+    if (pass == nullptr) {
+      const os::RunningJob running(actor_workers());
+      net::LinkBurst responses;
+      const net::LinkBurst::Use use(responses);
+      measure(turn, /*may_be_long=*/true);
+    } else if (steady_millis() < long_until_ms_ || !measure(turn, /*may_be_long=*/false)) {
+      pass->leave_to_worker();
+      self.eq_impl(caf::make_message_id(), nullptr, pass, message::Drain{});
+    }
+  }
 
-  const std::shared_ptr<TurnQueue> queue_;
-  std::unique_ptr<TurnsActor> actor_;
-  uint32_t actor_calls_ = 0;        // by the queue's mutex: wake-ups that the actor has not finished
-  bool ended_ = false;              // likewise
-  std::atomic<uint32_t> asked_{0};  // not 0: a thread runs turns; it goes on where this rose meanwhile
-  os::Mutex mutex_;                 // held over a turn: only close() waits for it
-  std::unique_ptr<ReplicaDriver> driver_ GUARDED_BY(mutex_);
-  bool leads_ GUARDED_BY(mutex_) = false;             // as the actor was told
-  int64_t long_until_ms_ GUARDED_BY(mutex_) = 0;      // until then, on the steady clock, its turns count as long
-  int64_t measured_until_ms_ GUARDED_BY(mutex_) = 0;  // until then, the processor time of its turns is measured
+ private:
+  // After a long turn, the next ones are expected to be long too: large items stay in the overlay, and clients repeat themselves.
+  static constexpr std::chrono::milliseconds kLongTurn{4};
+  static constexpr int64_t kStaysLongMillis = 2'000;
+  static constexpr int64_t kMeasuredMillis = 200;
+
+  // A turn also seems long when its thread was preempted. The processor time tells them apart, but costs a system call.
+  template <class Turn>
+  bool measure(const Turn& turn, bool may_be_long) {
+    const int64_t begin = steady_millis();
+    const bool measures = begin < measured_until_ms_;
+    const JobDuration used_before = measures ? thread_cpu_time() : JobDuration{};
+    const bool taken = turn(may_be_long);
+    const int64_t end = steady_millis();
+    const bool seems_long = end - begin >= kLongTurn.count();
+    if (seems_long) measured_until_ms_ = end + kMeasuredMillis;
+    if (!taken || (seems_long && measures && thread_cpu_time() - used_before >= kLongTurn))
+      long_until_ms_ = end + kStaysLongMillis;
+    return taken;
+  }
+
+  // Both are on the steady clock.
+  int64_t long_until_ms_ = 0;      // until then, turns count as long
+  int64_t measured_until_ms_ = 0;  // until then, their processor time is measured
 };
 
 }  // namespace stator::actors

@@ -84,7 +84,7 @@ void PartitionCaller::dispatch(const RoutesPtr& routes, std::shared_ptr<Partitio
   attempt->call = std::move(call);
   attempt->done = std::move(done);
   attempt->failures = failures;
-  if (failures != 0 && (peers_ || expects_splits_)) return mailbox_->push(attempt);
+  if (failures != 0 && (peers_ || expects_splits_)) return park(attempt);
   if (!peers_) return ask_alone(*routes, attempt, batch);
   ask(attempt, batch);
 }
@@ -97,7 +97,7 @@ void PartitionCaller::ask_alone(const Routes& routes, const CallAttemptPtr& atte
     const bool refused = !result.ok() && result.error().code == api::ErrorCode::kNotLeading;
     if (!refused || table == nullptr || !reroutes(table->name, table->id)) return attempt->done(std::move(result));
     ++attempt->failures;
-    mailbox_->push(attempt);
+    park(attempt);
   };
   server_.serve(routes, attempt->call, std::move(done), batch);
 }
@@ -214,7 +214,7 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
       return restart(call->request, context, std::move(attempt->done), call->refreshed);
     }
     ++attempt->failures;
-    return mailbox_->push(attempt);
+    return park(attempt);
   }
   attempt->floor_epoch = route->floor.epoch();
   call->voucher = {};  // that of an earlier attempt is older than the epoch
@@ -250,7 +250,7 @@ void PartitionCaller::ask_leader(const RoutesPtr& routes, PartitionRoute& route,
   model::NodeId leader(route.leader.load(std::memory_order_acquire));
   if (!leader) {
     ++attempt->failures;
-    return mailbox_->push(attempt);
+    return park(attempt);
   }
   // Whoever was asked before and did not answer may still carry it out.
   if (attempt->doubtful) call->repeated = true;
@@ -367,11 +367,7 @@ void PartitionCaller::answered(const CallAttemptPtr& attempt, api::Result<api::A
     forget_floors_of_journaled_write(routes(), call);
   if (!again) return attempt->done(std::move(result));
   ++attempt->failures;
-  mailbox_->push(attempt);
-}
-
-void PartitionCaller::pause(uint32_t failures, std::function<void(bool)> then) {
-  mailbox_->push(StepPause{std::chrono::steady_clock::now() + call_retry_delay(failures), std::move(then)});
+  park(attempt);
 }
 
 }  // namespace stator::actors

@@ -49,8 +49,8 @@ class PartitionCaller {
   using Restart = std::function<void(api::RequestPtr, const net::CallContext&, net::Done, bool refreshed)>;
 
   // `peers` is null in a cluster of one. All outlive this.
-  PartitionCaller(PartitionServer& server, Peers* peers, RouterActor& actor, Restart restart)
-      : server_(server), peers_(peers), mailbox_(actor.mailbox()), restart_(std::move(restart)) {}
+  PartitionCaller(PartitionServer& server, Peers* peers, RouterActors& routers, Restart restart)
+      : server_(server), peers_(peers), routers_(routers), restart_(std::move(restart)) {}
 
   void publish(RoutesPtr routes) { routes_.store(std::move(routes), std::memory_order_release); }
   RoutesPtr routes() const { return routes_.load(std::memory_order_acquire); }
@@ -61,7 +61,8 @@ class PartitionCaller {
   bool is_charged(const PartitionCall& read) const { return server_.is_charged(read); }
   // REQUIRES: !alone().
   Peers& peers() const { return *peers_; }
-  const std::shared_ptr<Mailbox<RouterActor::Input>>& mailbox() const { return mailbox_; }
+  // The owner for a new request that has several steps.
+  const std::shared_ptr<RouterMailbox>& next_router() const { return routers_.next(); }
 
   // `batch` is the calling thread's, or null. A call with earlier `failures` waits a moment before it is sent.
   void dispatch(const RoutesPtr& routes, std::shared_ptr<PartitionCall> call, net::Done done, RequestBatch* batch,
@@ -77,8 +78,6 @@ class PartitionCaller {
   }
   // Whether kNotLeading from a partition of this table means: route the call again. In a cluster of one only a split does that.
   bool reroutes(std::string_view name, model::TableId table) const;
-  // Calls `then` with true after a wait that grows with `failures`, or with false at once if the router has stopped.
-  void pause(uint32_t failures, std::function<void(bool)> then);
   // Sends reads that another node is slow to serve to a second replica. Call it every few milliseconds.
   void hedge_late_reads();
   // Sends the calls again that wait for a former leader of the partition, and ignores whatever that node still responds.
@@ -88,6 +87,7 @@ class PartitionCaller {
   enum class Role : uint8_t { kLeader, kFollower };
 
   void ask(const CallAttemptPtr& attempt, RequestBatch* batch);
+  void park(const CallAttemptPtr& attempt) const { next_router()->push(attempt); }
   void ask_alone(const Routes& routes, const CallAttemptPtr& attempt, RequestBatch* batch);
   void ask_leader(const RoutesPtr& routes, PartitionRoute& route, const CallAttemptPtr& attempt, RequestBatch* batch);
   static bool follow_split(const Routes& routes, CallAttempt& attempt);
@@ -104,7 +104,7 @@ class PartitionCaller {
 
   PartitionServer& server_;
   Peers* const peers_;
-  const std::shared_ptr<Mailbox<RouterActor::Input>> mailbox_;
+  RouterActors& routers_;
   const Restart restart_;
   std::atomic<RoutesPtr> routes_;
   std::atomic<bool> expects_splits_{false};

@@ -12,9 +12,20 @@
 #include "model/limits.h"
 
 namespace stator::actors {
+namespace {
+
+bool is_client_batch_write(const api::Request& request) {
+  const auto& operation = static_cast<const api::BatchOperation&>(*request.operation);
+  const std::vector<api::RequestPtr>& parts = operation.parts(request);
+  return !api::properties_of(operation).internal && !parts.empty() && writes(*parts.front());
+}
+
+}  // namespace
 
 RoutedBatch::RoutedBatch(PartitionCaller& caller, api::RequestPtr request, const net::CallContext& context, bool refreshed)
-    : caller_(caller),
+    : RoutedRequest(caller.next_router(), context.trace != nullptr,
+                    is_client_batch_write(*request) ? Kind::kClientWrite : Kind::kRead),
+      caller_(caller),
       request_(std::move(request)),
       context_(without_batch(context)),
       refreshed_(refreshed),
@@ -37,7 +48,7 @@ api::Result<void> RoutedBatch::begin(net::Done& done, RequestBatch* together) {
     return {};
   }
   for (size_t i = all.size(); i < keys_.size(); ++i) results_[i] = no_request_memory().error;
-  done_ = std::move(done);
+  accept(std::move(done));
   ask_parts(routes, all, 0, together);
   return {};
 }
@@ -96,82 +107,62 @@ void RoutedBatch::ask_parts(const RoutesPtr& routes, const std::vector<uint32_t>
     std::get<cluster::BatchParts>(call->part).parts.push_back(i);
     call->keys.push_back(keys_[i]);
   }
+  // From the first call on, the fields that change belong to the router.
   for (auto& [partition, call] : calls) {
-    auto indexes = call->batch().parts;
-    caller_.dispatch(
-        routes, std::move(call),
-        [self = shared_from_this(), indexes = std::move(indexes), failures,
-         mailbox = caller_.mailbox()](api::Result<api::Answer> result) mutable {
-          mailbox->push(PartitionResult{self, std::move(result), std::move(indexes), failures});
-        },
-        together, failures);
+    auto done = then(std::bind_front(&RoutedBatch::add, this, call->batch().parts, failures));
+    caller_.dispatch(routes, std::move(call), std::move(done), together, failures);
   }
 }
 
 // Parts whose partition split, or is led elsewhere, or went with its table since they were located. A table that was recreated
 // may have other keys.
-void RoutedBatch::ask_again(std::vector<uint32_t> parts, uint32_t failures) {
+void RoutedBatch::ask_again(const std::vector<uint32_t>& parts, uint32_t failures) {
   RoutesPtr routes = caller_.routes();
   for (uint32_t i : parts) {
     auto found = locate(i, routes, false);
     if (found.ok()) continue;
     if (refreshed_ || caller_.alone())
-      return caller_.mailbox()->push(
-          PartitionResult{shared_from_this(), api::Failure(std::move(found.error())), std::move(parts), failures});
-    return caller_.peers().refresh(context_.deadline, held_bytes(context_.body),
-                                   [self = shared_from_this(), parts = std::move(parts), failures,
-                                    mailbox = caller_.mailbox()](Freshness freshness) mutable {
-                                     const bool fresh = freshness == Freshness::kFresh;
-                                     if (fresh) self->refreshed_ = true;
-                                     auto why = fresh ? api::not_leading("The request's partitions are looked up again")
-                                                      : not_fresh(freshness);
-                                     mailbox->push(PartitionResult{self, std::move(why), std::move(parts), failures});
-                                   });
+      return start([this, parts, failures, error = found.error()] { add(parts, failures, api::Failure(error)); });
+    auto refreshed = then([this, parts, failures](Freshness freshness) {
+      if (freshness != Freshness::kFresh) return add(parts, failures, not_fresh(freshness));
+      refreshed_ = true;
+      add(parts, failures, api::not_leading("The request's partitions are looked up again"));
+    });
+    return caller_.peers().refresh(context_.deadline, held_bytes(context_.body), std::move(refreshed));
   }
   ask_parts(routes, parts, failures, nullptr);
 }
 
-void RoutedBatch::add(PartitionResult& arrived) {
-  if (finished_.test()) return;
+// `failures` counts the attempts at these parts before this result.
+void RoutedBatch::add(const std::vector<uint32_t>& parts, uint32_t failures, api::Result<api::Answer> arrived) {
+  STATOR_ASSERT(is_in_step(), "only its router changes a batch");
   std::vector<uint32_t> again;  // whose partition split since they were routed, or is led elsewhere by now
-  const bool may_have_been_written = (context_.repeated || arrived.failures != 0) && writes_for_client();
-  for (size_t i = 0; i < arrived.parts.size(); ++i) {
-    auto& result = results_[arrived.parts[i]];
+  const bool may_have_been_written = (context_.repeated || failures != 0) && is_client_batch_write(*request_);
+  for (size_t i = 0; i < parts.size(); ++i) {
+    auto& result = results_[parts[i]];
     STATOR_ASSERT(!result, "a part is answered once");
     std::variant<api::ItemAnswer, api::Error> answer;
-    if (arrived.result.ok()) {
-      answer = std::move(std::get<api::BatchAnswer>(*arrived.result).parts[i]);
+    if (arrived.ok()) {
+      answer = std::move(std::get<api::BatchAnswer>(*arrived).parts[i]);
     } else {
-      answer = arrived.result.error();
+      answer = arrived.error();
     }
     const auto* error = std::get_if<api::Error>(&answer);
-    if (error && error->code == api::ErrorCode::kNotLeading &&
-        caller_.reroutes(part(arrived.parts[i])->table_name, tables_[arrived.parts[i]])) {
-      again.push_back(arrived.parts[i]);
+    if (error && error->code == api::ErrorCode::kNotLeading && caller_.reroutes(part(parts[i])->table_name, tables_[parts[i]])) {
+      again.push_back(parts[i]);
     } else if (error && may_have_been_written && error->code != api::ErrorCode::kInternalServerError) {
       // An error of the whole call was made before any replica looked for the parts' ids.
-      result = arrived.result.ok() ? api::with_earlier_attempt(*error) : api::unknown_outcome(*error);
+      result = arrived.ok() ? api::with_earlier_attempt(*error) : api::unknown_outcome(*error);
     } else {
       result = std::move(answer);
     }
   }
-  missing_ -= arrived.parts.size() - again.size();
-  if (!again.empty()) ask_again(std::move(again), arrived.failures + 1);
+  missing_ -= parts.size() - again.size();
+  if (!again.empty()) ask_again(again, failures + 1);
   if (missing_ != 0) return;
   api::BatchAnswer answer;
   for (auto& result : results_) answer.parts.push_back(std::move(*result));
   finish(operation().combine(*request_, std::move(answer)));
 }
-
-void RoutedBatch::finish(api::Result<api::Answer> result) {
-  if (!finished_.test_and_set()) std::exchange(done_, {})(std::move(result));
-}
-
-void RoutedBatch::abandon(api::Failure why) {
-  finish(writes_for_client() ? api::Failure(api::unknown_outcome(why.error)) : std::move(why));
-}
-
-// The server's own writes are idempotent, and their senders repeat them whatever the outcome.
-bool RoutedBatch::writes_for_client() const { return !api::properties_of(operation()).internal && writes(*part(0)); }
 
 }  // namespace stator::actors

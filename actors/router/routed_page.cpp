@@ -6,6 +6,7 @@
 
 #include "api/operations/items/page_operation.h"
 #include "api/operations/shared/common.h"
+#include "model/assert.h"
 #include "model/limits.h"
 
 namespace stator::actors {
@@ -42,25 +43,23 @@ bool is_within_collection(const model::KeyRange& range) {
 RoutedPage::RoutedPage(PartitionCaller& caller, api::RequestPtr request, const net::CallContext& context,
                        std::shared_ptr<const model::Table> table, model::KeyRange range, const api::PageProgress* before,
                        net::Done done, bool refreshed)
-    : caller_(caller),
+    : RoutedRequest(caller.next_router(), context.trace != nullptr, Kind::kRead),
+      caller_(caller),
       request_(std::move(request)),
       context_(without_batch(context)),
       table_(std::move(table)),
       refreshed_(refreshed),
       forward_(operation().forward(*request_)),
       rest_(std::move(range)),
-      start_(hash_fraction(rest_.from)),
-      done_(std::move(done)) {
+      start_(hash_fraction(rest_.from)) {
+  accept(std::move(done));
   if (before != nullptr) before_ = *before;
 }
 
 void RoutedPage::read_part(const RoutesPtr& routes, RequestBatch* batch) {
   const cluster::TableRoute* table = routes->map.find(table_->name);
   // The table was deleted. If another one has its name, the page must have nothing of the old one.
-  if (!table || table->table->id != table_->id) {
-    if (!finished_.exchange(true)) caller_.restart(request_, context_, std::move(done_), refreshed_);
-    return;
-  }
+  if (!table || table->table->id != table_->id) return caller_.restart(request_, context_, take_done(), refreshed_);
   const auto partitions = table->within(rest_, forward_);
   // Nothing to read is a page too: any partition can say so.
   const cluster::Partition& partition = partitions.empty() ? *table->partitions.front() : *partitions.front();
@@ -76,17 +75,14 @@ void RoutedPage::read_part(const RoutesPtr& routes, RequestBatch* batch) {
   const bool reads_ahead = answer_ && ahead_.empty() && partitions.size() > 1 && forward_ && !is_within_collection(rest_) &&
                            !caller_.is_charged(*call);
   calling_ = true;
-  caller_.dispatch(
-      routes, std::move(call),
-      [page = shared_from_this(), mailbox = caller_.mailbox(), first = !answer_,
-       reads_all = reading_ == rest_](api::Result<api::Answer> result) {
-        const bool moved = !result.ok() && result.error().code == api::ErrorCode::kNotLeading;
-        const bool last = !moved && (!result.ok() || reads_all || std::get<api::PageAnswer>(*result).stopped);
-        if (!first || !last) return mailbox->push(PartitionResult{page, std::move(result)});
-        // The usual case: one partition gave the whole page. No need to wake the router.
-        page->finish(std::move(result));
-      },
-      batch);
+  auto done = [this, add = then(std::bind_front(&RoutedPage::add, this)), first = !answer_,
+               reads_all = reading_ == rest_](api::Result<api::Answer> result) mutable {
+    const bool moved = !result.ok() && result.error().code == api::ErrorCode::kNotLeading;
+    const bool last = !moved && (!result.ok() || reads_all || std::get<api::PageAnswer>(*result).stopped);
+    // Usually one partition gives the whole page, which then has no second step and needs no router.
+    first&& last ? finish(std::move(result)) : add(std::move(result));
+  };
+  caller_.dispatch(routes, std::move(call), std::move(done), batch);
   if (reads_ahead) read_ahead(routes, Partitions(partitions).subspan(1));
 }
 
@@ -128,41 +124,43 @@ void RoutedPage::read_ahead(const RoutesPtr& routes, Partitions next) {
       model::kPageSizeMax - std::min<uint64_t>(model::kPageSizeMax - part.before.bytes_evaluated, kBytesAheadMax / count);
   ahead_.resize(count);
   for (size_t i = 0; i < count; ++i) {
-    const auto place = static_cast<uint32_t>(count - 1 - i);
+    const size_t place = count - 1 - i;
     part.range = ahead_[place].range = model::intersect(rest_, next[i]->range).value_or(rest_);
     auto call = new_call(request_, context_, *next[i], table_);
     call->part = part;
-    auto arrived = [page = shared_from_this(), mailbox = caller_.mailbox(), place](api::Result<api::Answer> result) {
+    auto arrived = [add = then(std::bind_front(&RoutedPage::add_ahead, this, place))](api::Result<api::Answer> result) mutable {
       // No budget counts the items of a part that has stopped, so they must not wait in the mailbox.
       if (auto* read = result.ok() ? &std::get<api::PageAnswer>(*result) : nullptr; read != nullptr && read->stopped)
         read->items.clear();
-      mailbox->push(PartitionResult{page, std::move(result), {place}});
+      add(std::move(result));
     };
     caller_.dispatch(routes, std::move(call), std::move(arrived), nullptr);
   }
 }
 
-void RoutedPage::add(PartitionResult& part) {
-  if (finished_) return;
-  auto* read = part.result.ok() ? &std::get<api::PageAnswer>(*part.result) : nullptr;
-  if (!part.parts.empty()) {
-    PartAhead& ahead = ahead_.at(part.parts.front());
-    ahead.arrived = true;
-    if (read != nullptr && !read->stopped) ahead.complete = std::move(*read);
-  } else if (read != nullptr) {
-    calling_ = false;
-    append(std::move(*read));
-  } else if (part.result.error().code == api::ErrorCode::kNotLeading && caller_.reroutes(table_->name, table_->id)) {
-    calling_ = false;  // its partition has split since it was asked
-  } else {
-    finish(std::move(part.result));
-  }
+void RoutedPage::add(api::Result<api::Answer> part) {
+  STATOR_ASSERT(is_in_step() && calling_, "only its router changes a page, which has one call in its turn");
+  calling_ = false;
+  if (part.ok()) {
+    append(std::get<api::PageAnswer>(std::move(*part)));
+  } else if (part.error().code != api::ErrorCode::kNotLeading || !caller_.reroutes(table_->name, table_->id)) {
+    finish(std::move(part));
+  }  // otherwise its partition has split since it was asked
+  advance();
+}
+
+void RoutedPage::add_ahead(size_t place, api::Result<api::Answer> part) {
+  if (is_finished()) return;
+  PartAhead& ahead = ahead_.at(place);
+  ahead.arrived = true;
+  if (auto* read = part.ok() ? &std::get<api::PageAnswer>(*part) : nullptr; read != nullptr && !read->stopped)
+    ahead.complete = std::move(*read);
   if (!calling_) advance();
 }
 
 // Takes the parts that were read ahead, until one is still on its way or a partition has to be called.
 void RoutedPage::advance() {
-  while (!finished_ && !ahead_.empty() && ahead_.back().range.from == rest_.from) {
+  while (!is_finished() && !ahead_.empty() && ahead_.back().range.from == rest_.from) {
     if (!ahead_.back().arrived) return;
     PartAhead next = std::move(ahead_.back());
     ahead_.pop_back();
@@ -171,7 +169,7 @@ void RoutedPage::advance() {
     reading_ = std::move(next.range);
     append(std::move(*next.complete));
   }
-  if (!finished_) read_part(caller_.routes(), nullptr);
+  if (!is_finished()) read_part(caller_.routes(), nullptr);
 }
 
 // `part` is the result for reading_.
@@ -192,11 +190,6 @@ void RoutedPage::append(api::PageAnswer part) {
   } else {
     rest_.to = reading_.from;
   }
-}
-
-void RoutedPage::finish(api::Result<api::Answer> result) {
-  // Calls ahead may keep this object for a while, but should not keep what the callback holds.
-  if (!finished_.exchange(true)) std::exchange(done_, {})(std::move(result));
 }
 
 }  // namespace stator::actors

@@ -1,11 +1,10 @@
 // RoutedPage: a page of a Query or Scan. It takes the partitions of its range in order, each as the routes have it by then. After
-// the first call, everything runs on the router actor. Private to the router.
+// the first call, everything runs on its router. Private to the router.
 //
 // A Scan also reads ahead in the partitions that will probably fit into the page. Such a result is used only if it is complete
 // and leaves room in the page, for then it is what a call in its turn would have returned. Otherwise that call is made.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <optional>
 #include <span>
@@ -15,7 +14,7 @@
 
 namespace stator::actors {
 
-class RoutedPage final : public GatheredRequest, public std::enable_shared_from_this<RoutedPage> {
+class RoutedPage final : public RoutedRequest {
  public:
   // `table` holds the items, or the entries of the index. `before` is what earlier steps of its statement have read, or null.
   RoutedPage(PartitionCaller& caller, api::RequestPtr request, const net::CallContext& context,
@@ -33,10 +32,8 @@ class RoutedPage final : public GatheredRequest, public std::enable_shared_from_
   };
   using Partitions = std::span<const std::shared_ptr<const cluster::Partition>>;
 
-  void add(PartitionResult& part) override;
-  void abandon(api::Failure why) override { finish(std::move(why)); }
-  bool has_client() const override { return context_.trace != nullptr; }
-  void finish(api::Result<api::Answer> result);
+  void add(api::Result<api::Answer> part);
+  void add_ahead(size_t place, api::Result<api::Answer> part);
   void append(api::PageAnswer part);
   void advance();
   size_t count_likely_to_fit(Partitions next) const;
@@ -57,8 +54,6 @@ class RoutedPage final : public GatheredRequest, public std::enable_shared_from_
   const double start_;            // of the range, as a fraction of all hashes
   bool calling_ = false;          // the call for reading_ is in progress
   std::vector<PartAhead> ahead_;  // the nearest is last, and is removed only after it has arrived
-  std::atomic<bool> finished_{false};
-  net::Done done_;
 };
 
 }  // namespace stator::actors

@@ -12,15 +12,16 @@ class RoutedSearches {
  public:
   explicit RoutedSearches(PartitionCaller& caller) : caller_(caller) {}
 
-  // `index` is the table that holds the entries, and `context` has no batch. Any thread.
-  void begin(const api::RequestPtr& request, net::CallContext context, std::shared_ptr<const model::Table> index,
+  // `index` is the table that holds the entries. Any thread.
+  void begin(const api::RequestPtr& request, const net::CallContext& context, std::shared_ptr<const model::Table> index,
              model::KeyRange range, net::Done done, bool refreshed);
 
  private:
   class Search;
 
   PartitionCaller& caller_;
-  std::atomic<size_t> held_bytes_{0};  // of the results of unfinished searches
+  // Of the results of unfinished searches, which may outlive this.
+  const std::shared_ptr<std::atomic<size_t>> held_bytes_ = std::make_shared<std::atomic<size_t>>(0);
 };
 
 }  // namespace stator::actors

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "actors/router/table_lookup.h"
-#include "actors/runtime/gather.h"
 #include "api/operations/streams/describe_stream.h"
 
 namespace stator::actors {
@@ -14,16 +13,29 @@ const api::StreamOperation& stream_operation(const api::Request& request) {
   return static_cast<const api::StreamOperation&>(*request.operation);
 }
 
-using ShardsPart = std::optional<api::Result<api::Answer>>;
+// Asks all partitions of a table for their shards.
+class ShardListing final : public RoutedRequest {
+ public:
+  ShardListing(PartitionCaller& caller, api::RequestPtr request, const net::CallContext& context,
+               const cluster::TableRoute& table)
+      : RoutedRequest(caller.next_router(), context.trace != nullptr, Kind::kRead),
+        request_(std::move(request)),
+        table_(table.table),
+        parts_(table.partitions.size()),
+        missing_(parts_.size()) {}
 
-api::Result<api::Answer> merge_shards(const model::Table& table, const api::Request& request, std::vector<ShardsPart> results) {
-  std::vector<api::ShardsAnswer> parts;
-  for (ShardsPart& result : results) {
-    if (!result->ok()) return std::move(*result);
-    parts.push_back(std::get<api::ShardsAnswer>(std::move(**result)));
+  void add(size_t place, api::Result<api::Answer> result) {
+    if (!result.ok()) return finish(std::move(result));
+    parts_[place] = std::get<api::ShardsAnswer>(std::move(*result));
+    if (--missing_ == 0) finish(stream_operation(*request_).merge(*table_, *request_, std::move(parts_)));
   }
-  return stream_operation(request).merge(table, request, std::move(parts));
-}
+
+ private:
+  const api::RequestPtr request_;
+  const std::shared_ptr<const model::Table> table_;
+  std::vector<api::ShardsAnswer> parts_;
+  size_t missing_;
+};
 
 // Whether the partition is being split off another one of the table: its shards are known before it is.
 bool is_being_split_off(const cluster::TableRoute& table, model::PartitionId partition) {
@@ -52,15 +64,11 @@ api::Result<void> route_stream_read(PartitionCaller& caller, const api::RequestP
     caller.dispatch(routes, new_call(request, context, *partition, table->table), std::move(done), batch_of(context));
     return {};
   }
-  auto merge = [request, whole = table->table, done = std::move(done)](std::vector<ShardsPart> parts) mutable {
-    done(merge_shards(*whole, *request, std::move(parts)));
-  };
-  const auto gathered = std::make_shared<Gather<ShardsPart>>(table->partitions.size(), std::move(merge));
-  for (size_t slots = 0; const auto& partition : table->partitions) {
-    caller.dispatch(
-        routes, new_call(request, context, *partition, table->table),
-        [gathered, slot = slots++](api::Result<api::Answer> result) { gathered->set(slot, std::move(result)); },
-        batch_of(context));
+  const auto listing = std::make_shared<ShardListing>(caller, request, context, *table);
+  listing->accept(std::move(done));
+  for (size_t place = 0; const auto& partition : table->partitions) {
+    caller.dispatch(routes, new_call(request, context, *partition, table->table),
+                    listing->then(std::bind_front(&ShardListing::add, listing.get(), place++)), batch_of(context));
   }
   return {};
 }

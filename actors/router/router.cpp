@@ -1,6 +1,8 @@
 // Finds a request's table, and starts the calls that its kind needs. It runs on the caller's thread.
 #include "actors/router/router.h"
 
+#include <algorithm>
+
 #include "actors/router/routed_batch.h"
 #include "actors/router/routed_page.h"
 #include "actors/router/routed_streams.h"
@@ -24,8 +26,8 @@ Router::Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, P
                StreamServices streams, SearchServices searches)
     : server_(items, disk, throttle, insights_, streams, searches),
       peers_(peers),
-      actor_([this](const CallAttemptPtr& attempt) { caller_.retry(attempt); }),
-      caller_(server_, peers, actor_, std::bind_front(&Router::route, this)),
+      actors_([this](const CallAttemptPtr& attempt) { caller_.retry(attempt); }),
+      caller_(server_, peers, actors_, std::bind_front(&Router::route, this)),
       searches_(caller_),
       transactions_(caller_, metrics) {
   server_.set_lock_services({std::bind_front(&Transactions::step_for_read, &transactions_), [this] { return routes(); },
@@ -34,12 +36,12 @@ Router::Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, P
 
 void Router::stop() {
   server_.stop_searches();
-  actor_.stop();
+  actors_.stop();
 }
 
-void Router::leaders_changed(std::vector<model::PartitionId> partitions) {
+void Router::leaders_changed(const std::vector<model::PartitionId>& partitions) {
   for (const model::PartitionId partition : partitions) caller_.resend_superseded(partition);
-  actor_.leaders_changed(std::move(partitions));
+  actors_.leaders_changed(partitions);
 }
 
 void Router::serve(std::shared_ptr<const PartitionCall> call, net::Done done, RequestBatch* batch) {
@@ -125,7 +127,7 @@ api::Result<void> Router::route_page(const api::RequestPtr& request, const net::
     if (auto same = check_authorized_table(*table->table, context); !same) return same;
   }
   if (api::properties_of(operation).work == model::WorkClass::kSearch) {
-    searches_.begin(request, without_batch(context), table->table, std::move(*range), std::move(done), refreshed);
+    searches_.begin(request, context, table->table, std::move(*range), std::move(done), refreshed);
     return {};
   }
   std::make_shared<RoutedPage>(caller_, request, context, table->table, std::move(*range), before, std::move(done), refreshed)
@@ -136,13 +138,14 @@ api::Result<void> Router::route_page(const api::RequestPtr& request, const net::
 // --- statements
 // -------------------------------------------------------------------------------------------------------
 
-// One under way: its steps follow one another, so that it is one thread's at a time.
-struct Router::Statement {
+// One under way. Its steps follow one another.
+struct Router::Statement final : RoutedRequest {
+  using RoutedRequest::RoutedRequest;
+
   api::RequestPtr request;
   net::CallContext context;
   bool refreshed = false;  // as in route()
   api::StatementRun run;
-  net::Done done;
   const api::StatementOperation& operation() const {
     return static_cast<const api::StatementOperation&>(*request->operation);
   }
@@ -167,27 +170,32 @@ api::Result<void> Router::route_statement(const api::RequestPtr& request, const 
     done(std::move(*run->answer));
     return {};
   }
-  auto statement = std::make_shared<Statement>();
+  const bool only_reads = std::ranges::all_of(run->steps, [](const api::RequestPtr& step) {
+    return step->operation->kind() == api::OperationKind::kPage;
+  });
+  auto statement = std::make_shared<Statement>(caller_.next_router(), context.trace != nullptr,
+                                               only_reads ? RoutedRequest::Kind::kRead : RoutedRequest::Kind::kClientWrite);
   statement->request = request;
   statement->context = without_batch(context);
   statement->refreshed = refreshed;
   statement->run = std::move(*run);
-  statement->done = std::move(done);
-  take_step(statement, context);
+  statement->accept(std::move(done));
+  take_step(*statement, context);
   return {};
 }
 
-void Router::take_step(const std::shared_ptr<Statement>& statement, const net::CallContext& context) {
-  const api::RequestPtr& step = statement->run.steps[statement->run.step];
-  net::Done done = [this, statement](api::Result<api::Answer> result) {
-    auto whole = statement->operation().add(*statement->request, statement->run, std::move(result));
-    if (!whole.ok()) return statement->done(api::Failure(std::move(whole.error())));
-    if (*whole) return statement->done(std::move(*statement->run.answer));
-    take_step(statement, statement->context);
+void Router::take_step(Statement& statement, const net::CallContext& context) {
+  const api::RequestPtr step = statement.run.steps[statement.run.step];
+  const auto add = [this, &statement, kept = statement.shared_from_this()](api::Result<api::Answer> result) {
+    auto whole = statement.operation().add(*statement.request, statement.run, std::move(result));
+    if (!whole.ok()) return statement.finish(api::Failure(std::move(whole.error())));
+    if (*whole) return statement.finish(std::move(*statement.run.answer));
+    take_step(statement, statement.context);
   };
+  net::Done done = statement.run.steps.size() == 1 ? net::Done(add) : net::Done(statement.then(add));
   // What the steps before have read counts for this one; where there is nothing of it, it is a request like any other.
-  if (statement->run.step == statement->run.first) return route(step, context, std::move(done), statement->refreshed);
-  auto begun = route_page(step, context, done, statement->refreshed, &statement->run.read);
+  if (statement.run.step == statement.run.first) return route(step, context, std::move(done), statement.refreshed);
+  auto begun = route_page(step, context, done, statement.refreshed, &statement.run.read);
   if (!begun.ok()) done(api::Failure(std::move(begun.error())));
 }
 

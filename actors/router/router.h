@@ -1,6 +1,6 @@
 // Router: takes requests from the gateway to the partitions that hold their keys. What concerns one partition goes straight
 // there, on the caller's thread, by a lookup in the current routes: to this node's replica, or on to the node that leads.
-// The router actor gathers batches and pages over several partitions, and holds the calls that wait for a leader. It reads
+// The router actors own the requests that have several steps, and the calls that wait for a leader. They read
 // the routes; group 0 and the leaders' reports decide them (node.h).
 //
 //   execute ─▶ PartitionCall ─┬─ a replica here that may answer ─▶ partition_server.h ─┬─▶ done
@@ -14,7 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/actor_system.h"
 #include "actors/partition/key_insights.h"
 #include "actors/partition/partition_call.h"
 #include "actors/partition/partition_port.h"
@@ -34,9 +33,9 @@ class Router {
   Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, Peers* peers, monitoring::Metrics& metrics,
          StreamServices streams, SearchServices searches = {});
 
-  // Starts the router actor.
-  void start(caf::actor_system& system) { actor_.start(system); }
-  // Ends it; what it gathered or parked is answered.
+  // Starts `count` router actors, before the first request.
+  void start(const std::shared_ptr<TurnQueue>& workers, size_t count) { actors_.start(workers, count); }
+  // Ends them; what they own fails.
   void stop();
 
   // Replaces the routes as a whole. Any thread.
@@ -67,13 +66,13 @@ class Router {
   bool expects_splits() const { return caller_.expects_splits(); }
 
   // These partitions have another leader, or none. Any thread.
-  void leaders_changed(std::vector<model::PartitionId> partitions);
+  void leaders_changed(const std::vector<model::PartitionId>& partitions);
   // Time has passed: parked calls and late reads are looked at. Any thread, every few milliseconds.
   void tick() {
-    actor_.tick();
+    actors_.tick();
     caller_.hedge_late_reads();
   }
-  bool has_waiting_calls() const { return actor_.has_waiting_calls(); }
+  bool has_waiting_calls() const { return actors_.has_waiting_calls(); }
 
  private:
   struct Statement;
@@ -90,12 +89,12 @@ class Router {
                                bool refreshed, const api::PageProgress* before = nullptr);
   api::Result<void> route_statement(const api::RequestPtr& request, const net::CallContext& context, net::Done& done,
                                     bool refreshed);
-  void take_step(const std::shared_ptr<Statement>& statement, const net::CallContext& context);
+  void take_step(Statement& statement, const net::CallContext& context);
 
   KeyInsights insights_;
   PartitionServer server_;
   Peers* const peers_;
-  RouterActor actor_;
+  RouterActors actors_;
   PartitionCaller caller_;
   RoutedSearches searches_;
   Transactions transactions_;

@@ -1,10 +1,10 @@
 // The router actor's behaviour, and the messages that Router sends it.
 #include "actors/router/router_actor.h"
 
-#include <atomic>
+#include <algorithm>
 #include <utility>
 
-#include "actors/runtime/actor_workers.h"
+#include "actors/replica/turns.h"
 #include "actors/runtime/exceptions.h"
 #include "actors/runtime/protocol.h"
 #include "os/published.h"
@@ -12,104 +12,124 @@
 namespace stator::actors {
 namespace {
 
-void add_result(PartitionResult& arrived) {
-  GatheredRequest& request = *arrived.request;
-  if (run_request_step(request.has_client(), [&] { request.add(arrived); })) return;
-  run_request_step(request.has_client(), [&] { request.abandon(api::internal_error(kUnexpectedFailure)); });
+// A step is dropped. Its request fails with the last of them (routed_request.h).
+void refuse_at_router(RouterInput&& input) {
+  const RouterInput dropped = std::move(input);
+  const auto* attempt = std::get_if<CallAttemptPtr>(&dropped);
+  if (attempt == nullptr) return;
+  const bool in_doubt = (*attempt)->doubtful && (*attempt)->call->writes();
+  (*attempt)->done(in_doubt ? api::internal_error("The node is stopping; the outcome of this request is unknown")
+                            : api::service_unavailable("The node is stopping", 50));
 }
 
 }  // namespace
 
-// Any thread. The handle must be released before the actor system ends.
-class RouterActor::Handle {
- public:
-  explicit Handle(RouterProtocol actor) : actor_(std::move(actor)) {}
-
+// What other threads have of one actor.
+struct RouterActors::Port {
   template <class Message>
-  void send(Message message) {
-    if (const auto actor = actor_.get(); *actor) caf::anon_send(*actor, std::move(message));
+  void send(Message message) const {
+    if (const auto handle = actor.get(); *handle) caf::anon_send(*handle, std::move(message));
   }
-  void end() {
-    if (const auto actor = actor_.get(); *actor) caf::anon_send_exit(*actor, caf::exit_reason::user_shutdown);
-    actor_.set({});
+  bool has_waiting() const { return waiting.load(std::memory_order_acquire) != 0; }
+
+  const std::shared_ptr<RouterMailbox> mailbox = std::make_shared<RouterMailbox>(&refuse_at_router);
+  os::Published<RouterProtocol> actor;  // must be released before the actor system ends
+  std::atomic<size_t> waiting{0};       // calls and steps
+  std::atomic<bool> tick_pending{false};
+};
+
+class RouterActors::Actor final : public RouterProtocol::base {
+ public:
+  Actor(caf::actor_config& config, RouterActors* all, Port* port)
+      : RouterProtocol::base(config), all_(*all), port_(*port), waiting_(std::in_place, all->parked_bytes_) {}
+
+  const char* name() const override { return "router"; }
+  void on_exit() override { waiting_.reset(); }
+
+ protected:
+  behavior_type make_behavior() override {
+    end_process_on_exception(*this);
+    return {
+        [this](message::Drain) {
+          turns_.take(*this, [this](bool /*may_be_long*/) {
+            drain();
+            return true;
+          });
+        },
+        [this](message::Tick) {
+          const os::RunningJob running(actor_workers());
+          port_.tick_pending = false;
+          waiting_->retry_due(WaitingCalls::Clock::now(), all_.retry_);
+          count_waiting();
+        },
+        [this](const message::LeadersChanged& changed) {
+          const os::RunningJob running(actor_workers());
+          drain();  // calls that are about to be parked wait for the same leaders
+          waiting_->retry_for(changed.partitions, WaitingCalls::Clock::now(), all_.retry_);
+          count_waiting();
+        },
+    };
   }
 
  private:
-  os::Published<RouterProtocol> actor_;
+  void drain() {
+    port_.mailbox->take(inputs_);
+    for (RouterInput& input : inputs_) {
+      auto* step = std::get_if<RequestStep>(&input);
+      if (step != nullptr && step->not_before == WaitingCalls::Clock::time_point{}) {
+        RoutedRequest::run(*step);
+        continue;
+      }
+      step != nullptr ? waiting_->add(std::move(*step))
+                      : waiting_->park(std::get<CallAttemptPtr>(std::move(input)), WaitingCalls::Clock::now());
+      count_waiting();
+    }
+    inputs_.clear();
+  }
+  void count_waiting() { port_.waiting.store(waiting_->size(), std::memory_order_release); }
+
+  RouterActors& all_;
+  Port& port_;
+  std::optional<WaitingCalls> waiting_;  // ends before the node learns that the actor has
+  std::vector<RouterInput> inputs_;      // kept for its memory
+  Turns turns_;
 };
 
-struct RouterActor::State {
-  static inline const char* name = "router";
-  std::vector<Input> inputs;  // kept for its memory
-  WaitingCalls waiting;
-};
+RouterActors::RouterActors(WaitingCalls::Retry retry) : retry_(std::move(retry)) {}
+RouterActors::~RouterActors() = default;
 
-RouterActor::RouterActor(WaitingCalls::Retry retry)
-    : retry_(std::move(retry)), mailbox_(std::make_shared<Mailbox<Input>>(&refuse)) {}
-
-void RouterActor::start(caf::actor_system& system) {
-  struct DrainWaker final : Waker {
-    explicit DrainWaker(Handle& handle) : actor(handle) {}
-    void wake() override { actor.send(message::Drain{}); }
-    void end() override { actor.end(); }
-    Handle& actor;
-  };
-  const auto behavior = [this](RouterProtocol::stateful_pointer<State> self) -> RouterProtocol::behavior_type {
-    end_process_on_exception(*self);
-    return {
-        [this, self](message::Drain) {
-          const os::RunningJob running(actor_workers());
-          drain(self->state);
-        },
-        [this, self](message::Tick) {
-          const os::RunningJob running(actor_workers());
-          tick_pending_ = false;
-          self->state.waiting.retry_due(WaitingCalls::Clock::now(), retry_);
-          count_waiting(self->state);
-        },
-        [this, self](const message::LeadersChanged& changed) {
-          const os::RunningJob running(actor_workers());
-          drain(self->state);  // calls that are about to be parked wait for the same leaders
-          self->state.waiting.retry_for(changed.partitions, WaitingCalls::Clock::now(), retry_);
-          count_waiting(self->state);
-        },
-    };
-  };
-  actor_ = std::make_shared<Handle>(system.spawn(behavior));
-  mailbox_->attach(std::make_unique<DrainWaker>(*actor_));
-}
-
-void RouterActor::leaders_changed(std::vector<model::PartitionId> partitions) {
-  if (!has_waiting_calls() || partitions.empty()) return;
-  actor_->send(message::LeadersChanged{std::move(partitions)});
-}
-
-void RouterActor::tick() {
-  if (waiting_count_.load(std::memory_order_acquire) == 0 || tick_pending_.exchange(true)) return;
-  actor_->send(message::Tick{std::chrono::steady_clock::now()});
-}
-
-void RouterActor::drain(State& state) {
-  mailbox_->take(state.inputs);
-  for (Input& input : state.inputs) {
-    if (auto* attempt = std::get_if<CallAttemptPtr>(&input)) state.waiting.park(std::move(*attempt), WaitingCalls::Clock::now());
-    if (auto* pause = std::get_if<StepPause>(&input)) state.waiting.add(std::move(*pause));
-    if (auto* arrived = std::get_if<PartitionResult>(&input)) add_result(*arrived);
-    count_waiting(state);
+void RouterActors::start(const std::shared_ptr<TurnQueue>& workers, size_t count) {
+  for (size_t i = 0; i < count; ++i) {
+    Port& port = *ports_.emplace_back(std::make_unique<Port>());
+    RouterProtocol actor = workers->system().spawn<Actor>(this, &port);
+    port.actor.set(actor);
+    port.mailbox->attach(std::make_shared<DrainWaker<RouterProtocol>>(std::move(actor), workers));
   }
-  state.inputs.clear();
 }
 
-void RouterActor::count_waiting(const State& state) { waiting_count_.store(state.waiting.size(), std::memory_order_release); }
-
-void RouterActor::refuse(Input&& input) {
-  const auto stopping = [] { return api::service_unavailable("The node is stopping", 50); };
-  if (auto* attempt = std::get_if<CallAttemptPtr>(&input)) {
-    const bool in_doubt = (*attempt)->doubtful && (*attempt)->call->writes();
-    (*attempt)->done(in_doubt ? api::internal_error("The node is stopping; the outcome of this request is unknown") : stopping());
+void RouterActors::stop() {
+  for (const auto& port : ports_) {
+    port->mailbox->close();
+    port->actor.set({});
   }
-  if (auto* pause = std::get_if<StepPause>(&input)) pause->then(false);
-  if (auto* arrived = std::get_if<PartitionResult>(&input)) arrived->request->abandon(stopping());
 }
+
+const std::shared_ptr<RouterMailbox>& RouterActors::next() {
+  return ports_[turn_.fetch_add(1, std::memory_order_relaxed) % ports_.size()]->mailbox;
+}
+
+void RouterActors::leaders_changed(const std::vector<model::PartitionId>& partitions) {
+  for (const auto& port : ports_) {
+    if (port->has_waiting() && !partitions.empty()) port->send(message::LeadersChanged{partitions});
+  }
+}
+
+void RouterActors::tick() {
+  for (const auto& port : ports_) {
+    if (port->has_waiting() && !port->tick_pending.exchange(true)) port->send(message::Tick{std::chrono::steady_clock::now()});
+  }
+}
+
+bool RouterActors::has_waiting_calls() const { return std::ranges::any_of(ports_, &Port::has_waiting); }
 
 }  // namespace stator::actors

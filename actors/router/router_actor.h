@@ -1,69 +1,46 @@
-// The router actor gathers the parts of batches and pages, and holds the calls that wait for a leader. Requests that concern one
-// partition with a known leader never reach it (router.h). Private to the router.
+// The router actors of a node, one for each of CAF's workers. Each owns some of the requests that have several steps
+// (routed_request.h), and some of the calls that wait for a leader. A request with a single step has no state to own, and goes
+// straight to its partition (router.h). Private to the router.
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <memory>
-#include <variant>
 #include <vector>
 
+#include "actors/replica/turn_queue.h"
+#include "actors/router/routed_request.h"
 #include "actors/router/waiting_calls.h"
-#include "actors/runtime/actor_system.h"
-#include "actors/runtime/mailbox.h"
 
 namespace stator::actors {
 
-struct PartitionResult;
-
-// A request that spans partitions, and whose results the actor combines.
-class GatheredRequest {
+// The actors as other threads see them.
+class RouterActors {
  public:
-  virtual ~GatheredRequest() = default;
-  // Runs on the actor.
-  virtual void add(PartitionResult& arrived) = 0;
-  // Fails the request unless it has ended; later results are ignored. Called after add() has thrown, and instead of add(), on any
-  // thread, for each result that arrives after the actor has stopped.
-  virtual void abandon(api::Failure why) = 0;
-  virtual bool has_client() const = 0;
-};
+  explicit RouterActors(WaitingCalls::Retry retry);
+  ~RouterActors();
+  RouterActors(const RouterActors&) = delete;
+  RouterActors& operator=(const RouterActors&) = delete;
 
-struct PartitionResult {
-  std::shared_ptr<GatheredRequest> request;
-  api::Result<api::Answer> result;
-  std::vector<uint32_t> parts = {};  // of a batch, which the result is for
-  uint32_t failures = 0;             // of these parts, before this result
-};
+  // Before any of the other calls but stop().
+  void start(const std::shared_ptr<TurnQueue>& workers, size_t count);
+  void stop();
 
-// The actor as other threads see it.
-class RouterActor {
- public:
-  using Input = std::variant<PartitionResult, CallAttemptPtr, StepPause>;
-
-  explicit RouterActor(WaitingCalls::Retry retry);
-
-  void start(caf::actor_system& system);
-  void stop() { mailbox_->close(); }
-
-  // Callbacks may keep it after the router has ended.
-  const std::shared_ptr<Mailbox<Input>>& mailbox() const { return mailbox_; }
-  // These send no message while nothing waits.
-  void leaders_changed(std::vector<model::PartitionId> partitions);
+  // The mailbox of the router whose turn it is to take a new request or call. Callbacks may keep it after the router has ended.
+  const std::shared_ptr<RouterMailbox>& next();
+  // These send no message to a router at which nothing waits.
+  void leaders_changed(const std::vector<model::PartitionId>& partitions);
   void tick();
-  bool has_waiting_calls() const { return waiting_count_.load(std::memory_order_acquire) != 0; }
+  bool has_waiting_calls() const;
 
  private:
-  struct State;
-  class Handle;
-
-  static void refuse(Input&& input);
-  void drain(State& state);
-  void count_waiting(const State& state);
+  struct Port;
+  class Actor;
 
   const WaitingCalls::Retry retry_;
-  std::shared_ptr<Handle> actor_;
-  const std::shared_ptr<Mailbox<Input>> mailbox_;
-  std::atomic<size_t> waiting_count_{0};
-  std::atomic<bool> tick_pending_{false};
+  std::vector<std::unique_ptr<Port>> ports_;
+  std::atomic<size_t> turn_{0};
+  std::atomic<size_t> parked_bytes_{0};  // at all routers
 };
 
 }  // namespace stator::actors

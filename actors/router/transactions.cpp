@@ -11,7 +11,6 @@
 #include "actors/router/partition_caller.h"
 #include "actors/router/table_lookup.h"
 #include "actors/runtime/clock.h"
-#include "actors/runtime/gather.h"
 #include "api/internal/create_token_table.h"
 #include "api/operations/items/transaction_operation.h"
 #include "api/regions/strong_tables.h"
@@ -19,7 +18,6 @@
 #include "model/assert.h"
 #include "model/checksum.h"
 #include "net/gateway/dispatch_json.h"
-#include "os/mutex.h"
 #include "os/random.h"
 
 namespace stator::actors {
@@ -87,10 +85,11 @@ struct Transactions::Located {
 };
 
 // A client's request under way.
-struct Transactions::Run {
+struct Transactions::Run final : RoutedRequest {
+  using RoutedRequest::RoutedRequest;
+
   api::RequestPtr request;
   net::CallContext context;
-  net::Done done;
   std::shared_ptr<const Located> located;
   api::TransactionId transaction{};
   api::TransactionId digest{};
@@ -102,43 +101,29 @@ struct Transactions::Run {
 
   std::shared_ptr<const api::TransactionNames> names;  // of this attempt
   std::vector<std::vector<uint32_t>> groups;
-  os::Mutex mutex;
-  std::optional<cluster::TransactionAttempt> writing GUARDED_BY(mutex);
-  std::optional<cluster::TransactionReading> reading GUARDED_BY(mutex);
+  std::optional<cluster::TransactionAttempt> writing;
+  std::optional<cluster::TransactionReading> reading;
 
   const api::TransactionRequest& typed() const { return static_cast<const api::TransactionRequest&>(*request); }
   bool writes() const { return typed().writes; }
   const std::vector<api::RequestPtr>& parts() const { return operation_of(*request).parts(*request); }
-  api::Result<api::BatchAnswer> take_answer() {
-    const os::MutexLock lock(mutex);
-    return writes() ? writing->take_answer() : reading->take_answer();
-  }
+  api::Result<api::BatchAnswer> take_answer() { return writes() ? writing->take_answer() : reading->take_answer(); }
 };
 
 // A step about items that may lie in several partitions.
-struct Transactions::FanOut {
+struct Transactions::FanOut final : RoutedRequest {
+  FanOut(std::shared_ptr<RouterMailbox> router, net::Done done) : RoutedRequest(std::move(router), false, Kind::kRead) {
+    accept(std::move(done));
+  }
+
   TransactionSend send;  // without its locks
   std::shared_ptr<const api::TransactionNames> names;
   Clock::time_point deadline;
-  net::Done done;
   std::optional<api::Error> error;  // the first that is final
   api::Answer answer = api::BatchAnswer{};
-
-  // The outcome in one partition.
-  struct Part {
-    std::optional<api::Result<api::Answer>> result;  // nothing if it has split or has no leader
-    std::vector<LockName> again;
-  };
-  // Ends a round, and returns the items that need another.
-  std::vector<LockName> record(std::vector<Part> parts) {
-    std::vector<LockName> again;
-    for (Part& part : parts) {
-      again.insert(again.end(), part.again.begin(), part.again.end());
-      if (part.result && part.result->ok()) answer = std::move(**part.result);
-      if (part.result && !part.result->ok() && !error) error = std::move(part.result->error());
-    }
-    return again;
-  }
+  uint32_t failures = 0;        // rounds that have left items
+  size_t missing = 0;           // results of this round
+  std::vector<LockName> again;  // their partition has split, or has no leader
 };
 
 Transactions::Transactions(PartitionCaller& caller, monitoring::Metrics& metrics)
@@ -193,7 +178,9 @@ api::Result<std::shared_ptr<Transactions::Located>> Transactions::locate(const a
 api::Result<void> Transactions::begin(const api::RequestPtr& request, const net::CallContext& context, net::Done& done) {
   auto located = locate(request, context);
   if (!located.ok()) return api::Failure(std::move(located.error()));
-  auto run = std::make_shared<Run>();
+  const bool writes = static_cast<const api::TransactionRequest&>(*request).writes;
+  auto run = std::make_shared<Run>(caller_.next_router(), context.trace != nullptr,
+                                   writes ? RoutedRequest::Kind::kClientWrite : RoutedRequest::Kind::kRead);
   run->request = request;
   run->context = context;
   run->context.batch = nullptr;
@@ -213,25 +200,26 @@ api::Result<void> Transactions::begin(const api::RequestPtr& request, const net:
             {std::string(model::kTokenTableName), cluster::token_key(run->transaction)}, run->digest, context.oldest_table};
     }
   }
-  run->done = std::move(done);
-  run->token ? attempt_with_token(run, batch_of(context), false) : attempt(run, batch_of(context));
+  run->accept(std::move(done));
+  run->start([this, &run = *run] { run.token ? attempt_with_token(run, false) : attempt(run); }, batch_of(context));
   return {};
 }
 
 // The first transaction with a token creates the table of tokens.
-void Transactions::attempt_with_token(const RunPtr& run, RequestBatch* batch, bool created) {
+void Transactions::attempt_with_token(Run& run, bool created) {
   if (find_open_table(caller_.routes(), model::kTokenTableName, caller_.alone()) != nullptr) [[likely]]
-    return attempt(run, batch);
-  if (created) return run->done(api::service_unavailable("The table of the transactions' tokens is being created; retry", 50));
+    return attempt(run);
+  if (created) return run.finish(api::service_unavailable("The table of the transactions' tokens is being created; retry", 50));
   net::CallContext context;
   context.request_id = new_id();
-  context.deadline = run->context.deadline;
-  net::dispatch_typed(*node_, api::create_token_table_call(), std::move(context), [this, run](api::Result<api::Answer> result) {
-    if (!result.ok()) return run->done(api::Failure(std::move(result.error())));
-    if (caller_.alone()) return attempt_with_token(run, nullptr, true);
-    caller_.peers().refresh(run->context.deadline, held_bytes(run->context.body),
-                            [this, run](Freshness /*freshness*/) { attempt_with_token(run, nullptr, true); });
+  context.deadline = run.context.deadline;
+  auto done = run.then([this, &run](api::Result<api::Answer> result) {
+    if (!result.ok()) return run.finish(api::Failure(std::move(result.error())));
+    if (caller_.alone()) return attempt_with_token(run, true);
+    caller_.peers().refresh(run.context.deadline, held_bytes(run.context.body),
+                            run.then([this, &run](Freshness /*freshness*/) { attempt_with_token(run, true); }));
   });
+  net::dispatch_typed(*node_, api::create_token_table_call(), std::move(context), std::move(done));
 }
 
 std::shared_ptr<const api::TransactionNames> Transactions::new_names(const Run& run) {
@@ -247,75 +235,69 @@ std::shared_ptr<const api::TransactionNames> Transactions::new_names(const Run& 
 }
 
 // By the partitions as they are now.
-void Transactions::attempt(const RunPtr& run, RequestBatch* batch) {
+void Transactions::attempt(Run& run) {
   const RoutesPtr routes = caller_.routes();
-  run->names = new_names(*run);
-  run->groups.clear();
+  run.names = new_names(run);
+  run.groups.clear();
   std::unordered_map<model::PartitionId, size_t> groups;
-  for (uint32_t i = 0; i < run->located->items.size(); ++i) {
-    const LockName& item = run->located->items[i];
+  for (uint32_t i = 0; i < run.located->items.size(); ++i) {
+    const LockName& item = run.located->items[i];
     const cluster::TableRoute* table = routes ? routes->map.find(item.table) : nullptr;
-    if (!table || table->table->id != run->located->tables[i]->id) return run->done(api::resource_not_found());
-    const auto [group, is_new] = groups.try_emplace(table->at(item.key).id, run->groups.size());
-    if (is_new) run->groups.emplace_back();
-    run->groups[group->second].push_back(i);
+    if (!table || table->table->id != run.located->tables[i]->id) return run.finish(api::resource_not_found());
+    const auto [group, is_new] = groups.try_emplace(table->at(item.key).id, run.groups.size());
+    if (is_new) run.groups.emplace_back();
+    run.groups[group->second].push_back(i);
   }
-  ++run->attempts;
-  std::vector<TransactionSend> sends;
-  {
-    const os::MutexLock lock(run->mutex);
-    if (run->writes()) {
-      const bool retries = run->attempts < kTransactionAttemptsMax && Clock::now() < run->retries_until;
-      run->judge_waits |= run->writing && run->writing->was_refused_by_judge();
-      auto token = run->writing ? run->writing->token() : run->token;
-      run->writing.emplace(run->names, run->located->items, run->groups, run->context.repeated, retries, std::move(token));
-      sends = run->writing->begin();
-    } else {
-      auto earlier = run->reading ? run->reading->marks() : cluster::TransactionReading::Marks();
-      run->reading.emplace(run->groups, std::move(earlier));
-      sends = run->reading->begin();
-    }
+  ++run.attempts;
+  if (!run.writes()) {
+    auto earlier = run.reading ? run.reading->marks() : cluster::TransactionReading::Marks();
+    return send(run, run.reading.emplace(run.groups, std::move(earlier)).begin());
   }
-  send(run, std::move(sends), batch);
+  const bool retries = run.attempts < kTransactionAttemptsMax && Clock::now() < run.retries_until;
+  run.judge_waits |= run.writing && run.writing->was_refused_by_judge();
+  auto token = run.writing ? run.writing->token() : run.token;
+  send(run,
+       run.writing.emplace(run.names, run.located->items, run.groups, run.context.repeated, retries, std::move(token)).begin());
 }
 
-void Transactions::send(const RunPtr& run, std::vector<TransactionSend> sends, RequestBatch* batch) {
+net::Done Transactions::reply_to(Run& run, TransactionSend sent) {
+  return run.then(
+      [this, &run, sent = std::move(sent)](api::Result<api::Answer> answer) { on_reply(run, sent, std::move(answer)); });
+}
+
+void Transactions::send(Run& run, std::vector<TransactionSend> sends) {
   for (TransactionSend& one : sends) {
     const bool of_actions = one.phase == TransactionPhase::kLock || one.phase == TransactionPhase::kJudge ||
                             one.phase == TransactionPhase::kDecide || one.phase == TransactionPhase::kRead ||
                             one.phase == TransactionPhase::kReadAgain;
     if (of_actions) {
-      send_actions(run, one, batch);
+      send_actions(run, one);
       continue;
     }
     if (one.phase == TransactionPhase::kClaim) {
-      send_claim(run, std::move(one), batch);
+      send_claim(run, std::move(one));
       continue;
     }
-    auto fan_out = std::make_shared<FanOut>();
+    const auto fan_out = std::make_shared<FanOut>(run.router(), reply_to(run, one));
     fan_out->send = {.phase = one.phase, .locks = {}, .repeated = one.repeated, .claim = one.claim};
-    fan_out->names = cluster::names_of_send(one, *run->names);
-    fan_out->deadline = run->context.deadline;
-    std::vector<LockName> locks = one.locks;
-    fan_out->done = [this, run, sent = std::move(one)](api::Result<api::Answer> answer) {
-      on_reply(run, sent, std::move(answer));
-    };
-    run_fan_out(fan_out, std::move(locks), 0, false);
+    fan_out->names = cluster::names_of_send(one, *run.names);
+    fan_out->deadline = run.context.deadline;
+    run_fan_out(*fan_out, one.locks, false);
   }
 }
 
-void Transactions::send_actions(const RunPtr& run, const TransactionSend& send, RequestBatch* batch) {
+void Transactions::send_actions(Run& run, const TransactionSend& send) {
   const RoutesPtr routes = caller_.routes();
-  const std::vector<uint32_t>& members = run->groups[send.group];
-  auto step = cluster::step_of_actions(send, run->names, run->parts(), members);
-  step->region = run->request->region;
-  step->digest = run->digest;
-  if (send.phase == TransactionPhase::kJudge && run->judge_waits) step->handles_conflicts = false;
-  step->body = run->context.body;
+  const std::vector<uint32_t>& members = run.groups[send.group];
+  auto step = cluster::step_of_actions(send, run.names, run.parts(), members);
+  step->region = run.request->region;
+  step->digest = run.digest;
+  if (send.phase == TransactionPhase::kJudge && run.judge_waits) step->handles_conflicts = false;
+  step->body = run.context.body;
   std::vector<std::string> keys;
-  for (const uint32_t i : members) keys.push_back(run->located->items[i].key);
-  const LockName& first = run->located->items[members.front()];
-  auto done = [this, run, send](api::Result<api::Answer> answer) { on_reply(run, send, std::move(answer)); };
+  for (const uint32_t i : members) keys.push_back(run.located->items[i].key);
+  const LockName& first = run.located->items[members.front()];
+  net::Done done = reply_to(run, send);
   const cluster::TableRoute* table = routes ? routes->map.find(first.table) : nullptr;
   if (!table || table->table->id != first.table_id)
     return done(api::not_leading("The table was removed since the request was sent"));
@@ -323,64 +305,53 @@ void Transactions::send_actions(const RunPtr& run, const TransactionSend& send, 
   const auto is_there = [&](const std::string& key) { return partition.range.contains(key); };
   if (!std::ranges::all_of(keys, is_there)) return done(api::not_leading("The partition has split since the request was sent"));
   auto call =
-      new_step_call(std::move(step), partition, run->located->tables[members.front()], std::move(keys), run->context.deadline);
-  call->trace = run->context.trace;
-  caller_.dispatch(routes, std::move(call), std::move(done), batch);
+      new_step_call(std::move(step), partition, run.located->tables[members.front()], std::move(keys), run.context.deadline);
+  call->trace = run.context.trace;
+  caller_.dispatch(routes, std::move(call), std::move(done), nullptr);
 }
 
-void Transactions::send_claim(const RunPtr& run, TransactionSend send, RequestBatch* batch) {
+void Transactions::send_claim(Run& run, TransactionSend send) {
   const RoutesPtr routes = caller_.routes();
   const cluster::TableRoute* table = routes ? routes->map.find(model::kTokenTableName) : nullptr;
-  if (table == nullptr) return on_reply(run, send, api::service_unavailable("The node is stopping", 50));
+  if (table == nullptr) return reply_to(run, send)(api::service_unavailable("The node is stopping", 50));
   std::vector<std::string> keys{send.locks.front().key};
   const cluster::Partition& partition = table->at(keys.front());
-  auto step = cluster::step_of_items(send, run->names, std::move(send.locks));
-  auto call = new_step_call(std::move(step), partition, table->table, std::move(keys), run->context.deadline);
-  auto done = [this, run](api::Result<api::Answer> answer) {
-    on_reply(run, {.phase = TransactionPhase::kClaim, .locks = {}}, std::move(answer));
-  };
-  caller_.dispatch(routes, std::move(call), std::move(done), batch);
+  auto step = cluster::step_of_items(send, run.names, std::move(send.locks));
+  auto call = new_step_call(std::move(step), partition, table->table, std::move(keys), run.context.deadline);
+  caller_.dispatch(routes, std::move(call), reply_to(run, {.phase = TransactionPhase::kClaim, .locks = {}}), nullptr);
 }
 
-void Transactions::on_reply(const RunPtr& run, const TransactionSend& sent, api::Result<api::Answer> answer) {
-  std::vector<TransactionSend> sends;
+void Transactions::on_reply(Run& run, const TransactionSend& sent, api::Result<api::Answer> answer) {
+  STATOR_ASSERT(run.is_in_step(), "only its router changes a transaction");
   std::optional<TransactionEnd> end;
-  {
-    const os::MutexLock lock(run->mutex);
-    const auto deliver = [&](auto& machine) {
-      const bool open = !machine.end();
-      sends = machine.on_reply(sent, std::move(answer));
-      if (open) end = machine.end();
-    };
-    if (run->writing) {
-      deliver(*run->writing);
-    } else {
-      deliver(*run->reading);
-    }
-  }
-  send(run, std::move(sends), nullptr);
+  const auto deliver = [&](auto& machine) {
+    const bool open = !machine.end();
+    send(run, machine.on_reply(sent, std::move(answer)));
+    if (open) end = machine.end();
+  };
+  run.writing ? deliver(*run.writing) : deliver(*run.reading);
   if (!end) return;
   // If another coordinator has committed the other partitions, no response has told this node where their logs have the writes.
   // A repeated transaction may have had more partitions than this node's map shows.
-  const bool may_have_others = (*end == TransactionEnd::kDone && run->groups.size() > 1) || *end == TransactionEnd::kRepeated;
-  if (may_have_others && run->writes() && sent.phase != TransactionPhase::kCommit)
-    forget_read_floors(caller_.routes(), run->located->items);
+  const bool may_have_others = (*end == TransactionEnd::kDone && run.groups.size() > 1) || *end == TransactionEnd::kRepeated;
+  if (may_have_others && run.writes() && sent.phase != TransactionPhase::kCommit)
+    forget_read_floors(caller_.routes(), run.located->items);
   this->end(run, *end);
 }
 
-void Transactions::end(const RunPtr& run, TransactionEnd end) {
+void Transactions::end(Run& run, TransactionEnd end) {
   const Clock::time_point now = Clock::now();
   if (end == TransactionEnd::kAgain) {
     const bool in_time =
-        run->writes() ? now < run->context.deadline && run->attempts < kTransactionAttemptsMax : now < run->retries_until;
-    if (in_time) return attempt(run, nullptr);
+        run.writes() ? now < run.context.deadline && run.attempts < kTransactionAttemptsMax : now < run.retries_until;
+    if (in_time) return attempt(run);
   }
-  api::Result<api::BatchAnswer> answer = run->take_answer();
+  api::Result<api::BatchAnswer> answer = run.take_answer();
   using Outcome = monitoring::TransactionOutcome;
   if (!answer.ok()) {
     metrics_.transactions(answer.error().code == api::ErrorCode::kInternalServerError ? Outcome::kUnknown : Outcome::kRefused)
         .Increment();
-    return run->done(api::Failure(std::move(answer.error())));
+    return run.finish(api::Failure(std::move(answer.error())));
   }
   const bool repeated = end == TransactionEnd::kRepeated;
   const auto conflicts = std::ranges::count_if(answer->parts, [](const auto& part) {
@@ -388,42 +359,41 @@ void Transactions::end(const RunPtr& run, TransactionEnd end) {
     return error && error->code == api::ErrorCode::kTransactionConflict;
   });
   if (conflicts != 0) metrics_.transaction_conflicts_total.Increment(static_cast<double>(conflicts));
-  api::Result<api::Answer> combined = operation_of(*run->request).combine(*run->request, std::move(*answer));
+  api::Result<api::Answer> combined = operation_of(*run.request).combine(*run.request, std::move(*answer));
   metrics_.transactions(!combined.ok() ? Outcome::kCanceled : repeated ? Outcome::kRepeated : Outcome::kDone).Increment();
-  if (combined.ok() && !run->token && run->digest != api::TransactionId{})
-    tokens_.committed(run->transaction, run->digest, run->located->items.front().table_id, steady_micros());
-  run->done(std::move(combined));
+  if (combined.ok() && !run.token && run.digest != api::TransactionId{})
+    tokens_.committed(run.transaction, run.digest, run.located->items.front().table_id, steady_micros());
+  run.finish(std::move(combined));
 }
 
 // --- items by their keys
 // -----------------------------------------------------------------------------------------------------
 
-void Transactions::step(TransactionPhase phase, std::shared_ptr<const api::TransactionNames> names, std::vector<LockName> locks,
-                        Clock::time_point deadline, net::Done done) {
-  auto fan_out = std::make_shared<FanOut>();
+std::shared_ptr<Transactions::FanOut> Transactions::start_fan_out(TransactionPhase phase,
+                                                                  std::shared_ptr<const api::TransactionNames> names,
+                                                                  std::vector<LockName> locks, Clock::time_point deadline,
+                                                                  net::Done done) {
+  auto fan_out = std::make_shared<FanOut>(caller_.next_router(), std::move(done));
   fan_out->send.phase = phase;
   fan_out->names = std::move(names);
   fan_out->deadline = deadline;
-  fan_out->done = std::move(done);
-  run_fan_out(fan_out, std::move(locks), 0, false);
+  fan_out->start([this, &fan_out = *fan_out, locks = std::move(locks)] { run_fan_out(fan_out, locks, false); });
+  return fan_out;
+}
+
+void Transactions::step(TransactionPhase phase, std::shared_ptr<const api::TransactionNames> names, std::vector<LockName> locks,
+                        Clock::time_point deadline, net::Done done) {
+  start_fan_out(phase, std::move(names), std::move(locks), deadline, std::move(done));
 }
 
 void Transactions::step_for_read(const cluster::LockedRead::Step& step, Clock::time_point deadline, net::Done done) {
-  struct Waiting {
-    net::Done done;
-    std::atomic_flag ended = {};
-  };
-  const auto end = [waiting = std::make_shared<Waiting>(std::move(done))](api::Result<api::Answer> result) {
-    if (!waiting->ended.test_and_set()) std::exchange(waiting->done, {})(std::move(result));
-  };
+  const auto fan_out = start_fan_out(step.phase, step.names, step.items, deadline, std::move(done));
   // The deadline does not end a step that a replica on this node has taken.
-  caller_.mailbox()->push(StepPause{deadline, [end](bool) { end(api::not_leading("The partition has not responded")); }});
-  this->step(step.phase, step.names, step.items, deadline, end);
+  fan_out->start_at(deadline, [&fan_out = *fan_out] { fan_out.finish(api::not_leading("The partition has not responded")); });
 }
 
 // Asks each partition that has some of them; those that split or are led elsewhere by then again, until the time is up.
-void Transactions::run_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vector<LockName> locks, uint32_t failures,
-                               bool refreshed) {
+void Transactions::run_fan_out(FanOut& fan_out, const std::vector<LockName>& locks, bool refreshed) {
   const RoutesPtr routes = caller_.routes();
   struct Group {
     const cluster::TableRoute* table = nullptr;
@@ -446,43 +416,42 @@ void Transactions::run_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vect
     group.locks.back().table = table->table->name;
   }
   if (missing && !caller_.alone() && !refreshed) {  // or made a moment ago, and this node has yet to learn of it
-    return caller_.peers().refresh(
-        fan_out->deadline, held_bytes(nullptr), [this, fan_out, locks = std::move(locks), failures](Freshness freshness) mutable {
-          if (freshness == Freshness::kFresh) return run_fan_out(fan_out, std::move(locks), failures, true);
-          fan_out->done(api::internal_error("The cluster's metadata has no leader; the request timed out"));
-        });
+    auto retry = fan_out.then([this, &fan_out, locks](Freshness freshness) {
+      if (freshness == Freshness::kFresh) return run_fan_out(fan_out, locks, true);
+      fan_out.finish(api::internal_error("The cluster's metadata has no leader; the request timed out"));
+    });
+    return caller_.peers().refresh(fan_out.deadline, held_bytes(nullptr), std::move(retry));
   }
   // An error of an earlier round goes first: callers take ResourceNotFoundException to mean that nothing is left to do.
-  if (groups.empty()) return fan_out->done(fan_out->error ? api::Failure(*fan_out->error) : api::resource_not_found());
-  const auto round = std::make_shared<Gather<FanOut::Part>>(groups.size(), [this, fan_out, failures](auto parts) {
-    std::vector<LockName> again = fan_out->record(std::move(parts));
-    if (!again.empty()) return retry_fan_out(fan_out, std::move(again), failures + 1);
-    if (fan_out->error) return fan_out->done(api::Failure(std::move(*fan_out->error)));
-    fan_out->done(std::move(fan_out->answer));
-  });
-  for (size_t slots = 0; auto& [id, group] : groups) {
-    auto step = cluster::step_of_items(fan_out->send, fan_out->names, group.locks);
+  if (groups.empty()) return fan_out.finish(fan_out.error ? api::Failure(*fan_out.error) : api::resource_not_found());
+  fan_out.missing = groups.size();
+  for (auto& [id, group] : groups) {
+    auto step = cluster::step_of_items(fan_out.send, fan_out.names, group.locks);
     std::vector<std::string> keys;
     for (const LockName& lock : group.locks) keys.push_back(lock.key);
-    auto answered = [this, round, slot = slots++, deadline = fan_out->deadline, table = group.table->table,
-                     inquires = fan_out->send.phase == TransactionPhase::kInquire,
-                     locks = std::move(group.locks)](api::Result<api::Answer> answer) mutable {
-      const bool again = !answer.ok() && api::is_retriable(answer.error()) && Clock::now() < deadline &&
-                         (inquires || caller_.reroutes(table->name, table->id));
-      round->set(slot, again ? FanOut::Part{std::nullopt, std::move(locks)} : FanOut::Part{std::move(answer), {}});
+    auto record = [this, &fan_out, table = group.table->table, locks = std::move(group.locks)](api::Result<api::Answer> answer) {
+      if (answer.ok()) {
+        fan_out.answer = std::move(*answer);
+      } else if (api::is_retriable(answer.error()) && Clock::now() < fan_out.deadline &&
+                 (fan_out.send.phase == TransactionPhase::kInquire || caller_.reroutes(table->name, table->id))) {
+        fan_out.again.insert(fan_out.again.end(), locks.begin(), locks.end());
+      } else if (!fan_out.error) {
+        fan_out.error = std::move(answer.error());
+      }
+      if (--fan_out.missing == 0) end_round(fan_out);
     };
     caller_.dispatch(routes,
-                     new_step_call(std::move(step), *group.partition, group.table->table, std::move(keys), fan_out->deadline),
-                     std::move(answered), nullptr);
+                     new_step_call(std::move(step), *group.partition, group.table->table, std::move(keys), fan_out.deadline),
+                     fan_out.then(std::move(record)), nullptr);
   }
 }
 
-// Always after a pause: a refusal may have come at once, from a router that is full.
-void Transactions::retry_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vector<LockName> locks, uint32_t failures) {
-  caller_.pause(failures, [this, fan_out, locks = std::move(locks), failures](bool running) mutable {
-    if (running) return run_fan_out(fan_out, std::move(locks), failures, false);
-    fan_out->done(fan_out->error ? api::Failure(*fan_out->error) : api::service_unavailable("The node is stopping", 50));
-  });
+void Transactions::end_round(FanOut& fan_out) {
+  if (fan_out.again.empty() && fan_out.error) return fan_out.finish(api::Failure(std::move(*fan_out.error)));
+  if (fan_out.again.empty()) return fan_out.finish(std::move(fan_out.answer));
+  // Always after a pause: a refusal may have come at once, from a router that is full.
+  fan_out.start_at(Clock::now() + call_retry_delay(++fan_out.failures),
+                   [this, &fan_out] { run_fan_out(fan_out, std::exchange(fan_out.again, {}), false); });
 }
 
 }  // namespace stator::actors

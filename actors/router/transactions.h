@@ -1,6 +1,6 @@
 // Transactions: carries the coordinators of transactions (cluster/transactions/transaction.h) on the node that took the request:
-// finds the partitions of their actions, sends the steps there through the router, and hands back the answers. Any thread; never
-// blocks.
+// finds the partitions of their actions, sends the steps there through the router, and hands back the answers. A router actor
+// owns each transaction (routed_request.h). Any thread; never blocks.
 #pragma once
 
 #include <atomic>
@@ -51,19 +51,24 @@ class Transactions {
   struct Located;
   struct Run;
   struct FanOut;
-  using RunPtr = std::shared_ptr<Run>;
 
   api::Result<std::shared_ptr<Located>> locate(const api::RequestPtr& request, const net::CallContext& context) const;
-  void attempt_with_token(const RunPtr& run, RequestBatch* batch, bool created);
-  void attempt(const RunPtr& run, RequestBatch* batch);
-  void send(const RunPtr& run, std::vector<cluster::TransactionSend> sends, RequestBatch* batch);
-  void send_actions(const RunPtr& run, const cluster::TransactionSend& send, RequestBatch* batch);
-  void send_claim(const RunPtr& run, cluster::TransactionSend send, RequestBatch* batch);
-  void on_reply(const RunPtr& run, const cluster::TransactionSend& sent, api::Result<api::Answer> answer);
-  void end(const RunPtr& run, cluster::TransactionEnd end);
-  void run_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vector<cluster::LockName> locks, uint32_t failures,
-                   bool refreshed);
-  void retry_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vector<cluster::LockName> locks, uint32_t failures);
+  // These are steps of their request, so they run on its router.
+  void attempt_with_token(Run& run, bool created);
+  void attempt(Run& run);
+  void send(Run& run, std::vector<cluster::TransactionSend> sends);
+  void send_actions(Run& run, const cluster::TransactionSend& send);
+  void send_claim(Run& run, cluster::TransactionSend send);
+  void on_reply(Run& run, const cluster::TransactionSend& sent, api::Result<api::Answer> answer);
+  void end(Run& run, cluster::TransactionEnd end);
+  void run_fan_out(FanOut& fan_out, const std::vector<cluster::LockName>& locks, bool refreshed);
+  void end_round(FanOut& fan_out);
+
+  std::shared_ptr<FanOut> start_fan_out(api::TransactionPhase phase, std::shared_ptr<const api::TransactionNames> names,
+                                        std::vector<cluster::LockName> locks, std::chrono::steady_clock::time_point deadline,
+                                        net::Done done);
+  // The callback for the result of what was sent.
+  net::Done reply_to(Run& run, cluster::TransactionSend sent);
   std::shared_ptr<const api::TransactionNames> new_names(const Run& run);
   api::TransactionId new_id();
 

@@ -31,14 +31,14 @@ void WaitingCalls::park(CallAttemptPtr parked, Clock::time_point now) {
   CallAttempt& attempt = *parked;
   attempt.trace_place(now);
   if (now >= attempt.call->deadline) return attempt.done(nobody_leads(*attempt.call, attempt.doubtful));
-  if (parked_bytes_ + attempt.call->bytes() > kRouterParkedBytesMax) {
+  if ((parked_bytes_ += attempt.call->bytes()) > kRouterParkedBytesMax) {
+    parked_bytes_ -= attempt.call->bytes();
     if (attempt.doubtful && attempt.call->writes())
       return attempt.done(api::internal_error("Too many requests wait for a leader; the outcome of this one is unknown"));
     return attempt.done(api::service_unavailable("Too many requests wait for a leader", 100));
   }
   if (attempt.call->trace) attempt.call->trace->enter(model::RequestPhase::kForwarding, now);
   attempt.again = now + call_retry_delay(attempt.failures);
-  parked_bytes_ += attempt.call->bytes();
   parked_.push_back(std::move(parked));
 }
 
@@ -52,8 +52,8 @@ void WaitingCalls::retry_for(const std::vector<model::PartitionId>& partitions, 
 
 void WaitingCalls::retry_due(Clock::time_point now, const Retry& retry) {
   retry_if([&](const CallAttempt& attempt) { return now >= attempt.again || now >= attempt.call->deadline; }, now, retry);
-  const auto over = std::ranges::partition(pauses_, [&](const StepPause& one) { return now < one.until; });
-  for (const StepPause& one : over) one.then(true);
+  const auto over = std::ranges::partition(pauses_, [&](const RequestStep& step) { return now < step.not_before; });
+  for (RequestStep& step : over) RoutedRequest::run(step);
   pauses_.erase(over.begin(), over.end());
 }
 

@@ -1,14 +1,17 @@
-// WaitingCalls: the calls that wait for a leader or for their next attempt. The router actor owns it.
+// WaitingCalls: the calls that wait for a leader or for their next attempt, and the steps that wait for their time. Each router
+// actor owns one.
 //
-// The parked calls never hold more than kRouterParkedBytesMax, and none is sent again after its deadline.
+// The parked calls of all routers never hold more than kRouterParkedBytesMax, and none is sent again after its deadline.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
 #include <vector>
 
 #include "actors/partition/partition_call.h"
+#include "actors/router/routed_request.h"
 #include "net/gateway/dispatcher.h"
 
 namespace stator::actors {
@@ -34,12 +37,6 @@ struct CallAttempt {
 };
 using CallAttemptPtr = std::shared_ptr<CallAttempt>;
 
-// The wait before a step of a transaction is repeated. Never refused for lack of room: the step holds its memory either way.
-struct StepPause {
-  std::chrono::steady_clock::time_point until;
-  std::function<void(bool)> then;  // false: the router has stopped
-};
-
 std::chrono::milliseconds call_retry_delay(uint32_t failures);
 
 class WaitingCalls {
@@ -48,9 +45,13 @@ class WaitingCalls {
   // Sends a call again. Neither this nor any other callback may use this object.
   using Retry = std::function<void(const CallAttemptPtr&)>;
 
+  // `parked_bytes` is shared by the routers, and outlives this.
+  explicit WaitingCalls(std::atomic<size_t>& parked_bytes) : parked_bytes_(parked_bytes) {}
+
   // Fails the call if its deadline has passed or there is no room for it.
   void park(CallAttemptPtr parked, Clock::time_point now);
-  void add(StepPause pause) { pauses_.push_back(std::move(pause)); }
+  // Never refused for lack of room: its request holds its memory either way.
+  void add(RequestStep step) { pauses_.push_back(std::move(step)); }
   // Retries the calls of these partitions, whether or not they are due.
   void retry_for(const std::vector<model::PartitionId>& partitions, Clock::time_point now, const Retry& retry);
   void retry_due(Clock::time_point now, const Retry& retry);
@@ -60,8 +61,8 @@ class WaitingCalls {
   void retry_if(const std::function<bool(const CallAttempt&)>& due, Clock::time_point now, const Retry& retry);
 
   std::vector<CallAttemptPtr> parked_;
-  size_t parked_bytes_ = 0;
-  std::vector<StepPause> pauses_;
+  std::atomic<size_t>& parked_bytes_;
+  std::vector<RequestStep> pauses_;
 };
 
 }  // namespace stator::actors

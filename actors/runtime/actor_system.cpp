@@ -14,6 +14,7 @@ struct Running {
     // workers at once.
     config.set("scheduler.max-threads", static_cast<int64_t>(threads));
     config.set("scheduler.policy", caf::atom("sharing"));
+    config.set("scheduler.max-throughput", int64_t{1});  // an actor with long turns takes turns with the others
     system = std::make_unique<caf::actor_system>(config);
   }
   caf::actor_system_config config;

@@ -35,6 +35,10 @@ class Inbox {
     closed_ = true;
     return std::exchange(waiting_, {});
   }
+  bool is_closed() {
+    std::lock_guard lock(mutex_);
+    return closed_;
+  }
 
  private:
   std::mutex mutex_;

@@ -13,9 +13,41 @@
 
 namespace stator::actors {
 
+// The part that does not depend on the type of the inputs.
+class MailboxBase {
+ public:
+  // Never throws: after a lost wake-up, nobody would wake the actor again.
+  void wake() noexcept {
+    std::lock_guard lock(mutex_);
+    if (actor_) actor_->wake();
+  }
+  // The actor is there: from now on pushes wake it, and what waits already does. Where it was closed meanwhile, the actor ends.
+  void attach(std::shared_ptr<Waker> actor) {
+    {
+      std::lock_guard lock(mutex_);
+      if (closed_) return actor->end();
+      actor_ = std::move(actor);
+    }
+    wake();
+  }
+
+ protected:
+  void end_actor() {
+    std::lock_guard lock(mutex_);
+    closed_ = true;
+    if (actor_) actor_->end();
+    actor_.reset();
+  }
+
+ private:
+  std::mutex mutex_;
+  std::shared_ptr<Waker> actor_;  // by mutex_; empty before attach() and after close()
+  bool closed_ = false;         // by mutex_
+};
+
 // `Refuse` answers an input that comes too late.
 template <class Input>
-class Mailbox {
+class Mailbox : public MailboxBase {
  public:
   using Refuse = void (*)(Input&&);
   explicit Mailbox(Refuse refuse) : refuse_(refuse) {}
@@ -35,38 +67,19 @@ class Mailbox {
     }
     return false;
   }
-  // Never throws: after a lost wake-up, nobody would wake the actor again.
-  void wake() noexcept {
-    std::lock_guard lock(mutex_);
-    if (actor_) actor_->wake();
-  }
   void take(std::vector<Input>& taken) { inbox_.take(taken); }
 
-  // The actor is there: from now on pushes wake it, and what waits already does. Where it was closed meanwhile, the actor ends.
-  void attach(std::shared_ptr<Waker> actor) {
-    {
-      std::lock_guard lock(mutex_);
-      if (closed_) return actor->end();
-      actor_ = std::move(actor);
-    }
-    wake();
-  }
   // Ends the actor. What waits, and what comes later, is refused. Safe to call twice, and by the actor
   // itself.
   void close() {
     for (Input& input : inbox_.close()) refuse_(std::move(input));
-    std::lock_guard lock(mutex_);
-    closed_ = true;
-    if (actor_) actor_->end();
-    actor_.reset();
+    end_actor();
   }
+  bool is_closed() { return inbox_.is_closed(); }
 
  private:
   const Refuse refuse_;
   Inbox<Input> inbox_;
-  std::mutex mutex_;
-  std::shared_ptr<Waker> actor_;  // by mutex_; empty before attach() and after close()
-  bool closed_ = false;         // by mutex_
 };
 
 }  // namespace stator::actors

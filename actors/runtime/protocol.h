@@ -1,14 +1,7 @@
-// The actors of a node and all messages that they take: read this first (docs/internals/architecture.md has the diagram).
+// All messages that the actors of a node take. actors/README.md says what each actor is for.
 //
-//   router     one a node      requests that span partitions or wait for a leader   router/router_actor.h
-//   partition  one a replica   Raft and its data; as the leader, also upkeep        partition/partition_actor.h
-//   metadata   one a node      members, health, leaderships, splits, scaling        metadata/metadata_actor.h
-//   streams    one a node      retention, waiting readers, triggers                 streams/streams_actor.h
-//   backup     one a node      backups, recovery, restores, exports, imports        backup/backup_actor.h
-//   regions    with --region   definitions of global tables, reports, journals      regions/region_control.h
-//
-// The first two are on the request path and share CAF's worker. Their requests travel in batches through a Mailbox (mailbox.h),
-// and Drain only announces a batch. The others run background jobs (scheduler.h), each on a thread of its own.
+// The routers and partitions are on the request path. Their inputs travel in batches through a Mailbox (mailbox.h), and Drain
+// only announces a batch. The other actors run background jobs (scheduler.h), each on a thread of its own.
 //
 // Only an actor's own source file includes this: CAF's headers take seconds to compile.
 #pragma once
@@ -18,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "cluster/wire/request_wire.h"
@@ -37,9 +31,6 @@ struct Tick {
 struct LeadersChanged {
   std::vector<model::PartitionId> partitions;
 };
-// Raft has changed the replica's role. The two alternate.
-struct BecameLeader {};
-struct SteppedDown {};
 // Group 0 has a new state, or this node has begun or ceased to lead it. The metadata actor also gets it when the link's
 // connections change. At most one is pending.
 struct StateChanged {};
@@ -74,11 +65,27 @@ using Accepts = caf::typed_actor<caf::reacts_to<Messages>...>;
 template <class... Messages>
 using JobProtocolWith = Accepts<message::Tick, message::StateChanged, message::StepDone, Messages...>;
 
+// A router's batches have the steps of the requests that it owns, and calls to be parked (router/router_actor.h).
 using RouterProtocol = Accepts<message::Drain, message::Tick, message::LeadersChanged>;
-using PartitionProtocol = Accepts<message::Drain, message::BecameLeader, message::SteppedDown>;
+using PartitionProtocol = Accepts<message::Drain>;
 using JobProtocol = JobProtocolWith<>;  // that of the backup and the regions actor
 using MetadataProtocol = JobProtocolWith<message::Report, message::Join, message::Administer>;
 using StreamsProtocol = JobProtocolWith<message::AwaitStream>;
+
+template <class... Kinds>
+struct Inputs {
+  template <class Kind>
+  static constexpr bool kHas = (std::is_same_v<Kind, Kinds> || ...);
+};
+
+// The inputs in a partition's batches, by the role that takes them. replica/replica_input.h describes them. A role parks or
+// refuses those of the other one.
+using LeaderTakes = Inputs<struct WriteCall, struct ReadCall, struct MetadataCall, struct Step, struct Transfer,
+                           struct WriteMemory, struct UpkeepTick, struct DesiredSplit, struct AwaitIndexes, struct Resume>;
+using FollowerTakes = Inputs<struct Step, struct Campaign>;
+using BothRolesTake =
+    Inputs<struct Tick, struct PeerLost, struct Persisted, struct Applied, struct ItemsSynced, struct RowsLoaded,
+           struct LogLoaded, struct Room, struct Configure, struct Reconfigure, struct BeReluctant, struct NodeHung, struct Run>;
 
 }  // namespace stator::actors
 
@@ -86,8 +93,6 @@ using StreamsProtocol = JobProtocolWith<message::AwaitStream>;
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(stator::actors::message::Drain)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(stator::actors::message::Tick)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(stator::actors::message::LeadersChanged)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(stator::actors::message::BecameLeader)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(stator::actors::message::SteppedDown)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(stator::actors::message::StateChanged)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(stator::actors::message::StepDone)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(stator::actors::message::Report)

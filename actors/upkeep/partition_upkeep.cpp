@@ -38,7 +38,7 @@ void PartitionUpkeep::observe(model::SpaceId space) {
   advance();
 }
 
-void PartitionUpkeep::handle(LeaderInput& input) {
+void PartitionUpkeep::handle(UpkeepInput& input) {
   partition_.split_unrecorded = replica_.applied_state().range_epoch != port_.known_range_epoch_;
   std::visit([this](auto& message) { receive(message); }, input);
   advance();

@@ -12,14 +12,14 @@
 // step or pause. The other tasks take turns on the main track.
 // The lanes of a global table run beside these (lane_sender.h), as does the check that it is empty (empty_check.h).
 //
-// The replica's driver owns this for one term (leader_role.h), and other threads see only its port (upkeep_port.h). A step reads
+// The leader owns this for one term (replica/upkeep.h), and other threads see only its port (upkeep_port.h). A step reads
 // applied rows on a reader's thread and ends in a write to the partition's own log, so the next leader continues from there and
 // misses nothing that is kept here. A track runs one step at a time, which has bounds of its own (docs/internals/bounds.md).
 #pragma once
 
 #include <memory>
 
-#include "actors/replica/leader_role.h"
+#include "actors/replica/upkeep.h"
 #include "actors/upkeep/empty_check.h"
 #include "actors/upkeep/expiry_sweeper.h"
 #include "actors/upkeep/index_builder.h"
@@ -32,14 +32,14 @@
 
 namespace stator::actors {
 
-class PartitionUpkeep final : public LeaderRole {
+class PartitionUpkeep final : public Upkeep {
  public:
   // All references outlive this.
   PartitionUpkeep(const UpkeepServices& services, model::PartitionId partition, cluster::Replica& replica, UpkeepPort& port);
   ~PartitionUpkeep() override;
 
   void observe(model::SpaceId space) override;
-  void handle(LeaderInput& input) override;
+  void handle(UpkeepInput& input) override;
   bool has_stalled_backlog() const override { return feeder_.is_stalled() && port_.has_full_backlog(); }
 
  private:

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "actors/runtime/clock.h"
-#include "actors/runtime/countdown.h"
+#include "actors/runtime/gather.h"
 #include "actors/upkeep/upkeep_scan.h"
 #include "cluster/transactions/transaction.h"
 #include "cluster/transactions/transaction_steps.h"
@@ -18,6 +18,15 @@ constexpr std::chrono::milliseconds kLockAgeMax{1000};
 constexpr std::chrono::milliseconds kLockInterval{100};
 constexpr size_t kSettledTogether = 64;
 constexpr size_t kRecordRows = 4096;  // looked at in one step
+
+// Returns `count` callbacks for any thread. The last one to be called tells `then` whether all were ok.
+std::vector<std::function<void(bool)>> when_all_ended(size_t count, std::function<void(bool)> then) {
+  const auto gather = std::make_shared<Gather<uint8_t>>(
+      count, [then = std::move(then)](const std::vector<uint8_t>& ok) { then(!std::ranges::contains(ok, 0)); });
+  std::vector<std::function<void(bool)>> ends;
+  for (size_t i = 0; i < count; ++i) ends.emplace_back([gather, i](bool ok) { gather->set(i, ok ? 1 : 0); });
+  return ends;
+}
 
 // `key`: of the record's row, which is the home's key and the transaction.
 std::shared_ptr<const api::TransactionNames> names_of_record(std::string_view key, const cluster::TransactionRecord& record,
@@ -97,8 +106,8 @@ void TransactionKeeper::observe() {
 }
 
 void TransactionKeeper::settle(StepDone done) {
-  const auto countdown = std::make_shared<Countdown>(old_locks_.size(), leader_.bind(std::move(done)));
-  for (const OldLock& lock : std::exchange(old_locks_, {})) settle(lock, [countdown](bool ok) { countdown->one(ok); });
+  const auto ends = when_all_ended(old_locks_.size(), leader_.bind(std::move(done)));
+  for (size_t i = 0; const OldLock& lock : std::exchange(old_locks_, {})) settle(lock, ends[i++]);
 }
 
 // The home says whether the attempt was committed. If it was not, it says so for ever: only then may the lock go.
@@ -144,8 +153,8 @@ void TransactionKeeper::forget(StepDone done) {
     cursor_ = old->next;
     if (cursor_.empty()) next_records_ = UpkeepClock::now() + kRecordsInterval;
     if (old->records.empty()) return done(true);
-    const auto countdown = std::make_shared<Countdown>(old->records.size(), leader_.bind(done));
-    for (const auto& [key, record] : old->records) forget(key, record, [countdown](bool ok) { countdown->one(ok); });
+    const auto ends = when_all_ended(old->records.size(), leader_.bind(done));
+    for (size_t i = 0; const auto& [key, record] : old->records) forget(key, record, ends[i++]);
   };
   on_reader(find_records_to_end, {cursor_, old_until_}, std::move(read));
 }
@@ -177,8 +186,8 @@ void TransactionKeeper::drain(StepDone done) {
       done(committed);
     };
     if (open->records.empty()) return advance(true);
-    const auto countdown = std::make_shared<Countdown>(open->records.size(), leader_.bind(advance));
-    for (const auto& [key, record] : open->records) commit_locks(key, record, [countdown](bool ok) { countdown->one(ok); });
+    const auto ends = when_all_ended(open->records.size(), leader_.bind(advance));
+    for (size_t i = 0; const auto& [key, record] : open->records) commit_locks(key, record, ends[i++]);
   });
 }
 

@@ -8,13 +8,13 @@ namespace stator::actors {
 void UpkeepPort::tick(UpkeepTime now) {
   if (now < next_tick_.load()) return;
   next_tick_ = kNeverDue;  // until the leader has handled this one
-  mailbox_->push(LeaderInput(UpkeepTick{}));
+  mailbox_->push(UpkeepTick{});
 }
 
 void UpkeepPort::set_desired_split(raft::Term term, std::optional<cluster::Split> split, uint32_t range_epoch) {
   known_range_epoch_ = range_epoch;
   if (term == 0) return;
-  mailbox_->push(LeaderInput(DesiredSplit{term, split ? std::make_shared<const cluster::Split>(std::move(*split)) : nullptr}));
+  mailbox_->push(DesiredSplit{term, split ? std::make_shared<const cluster::Split>(std::move(*split)) : nullptr});
 }
 
 net::Done UpkeepPort::after_indexes(net::Done done) {
@@ -23,7 +23,7 @@ net::Done UpkeepPort::after_indexes(net::Done done) {
     const raft::Index index = self->unindexed_;
     if (!result.ok() || index == 0) return done(std::move(result));
     auto answer = [done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); };
-    self->mailbox_->push(LeaderInput(AwaitIndexes{index, std::move(answer)}));
+    self->mailbox_->push(AwaitIndexes{index, std::move(answer)});
   };
 }
 

@@ -10,7 +10,7 @@ namespace stator::actors {
 UpkeepTask::UpkeepTask(const LedPartition& partition, const cluster::Replica& replica)
     : partition_(partition),
       replica_(replica),
-      leader_([mailbox = partition.mailbox](Continuation run) { mailbox->push(LeaderInput(Resume{std::move(run)})); }) {}
+      leader_([mailbox = partition.mailbox](Continuation run) { mailbox->push(Resume{std::move(run)}); }) {}
 
 std::string UpkeepTask::place_name() const {
   return "of table " + partition_.table->name + " in partition " + std::to_string(partition_.id.value);

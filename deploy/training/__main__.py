@@ -37,10 +37,10 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="stator-training-") as scratch:
         binary, folder = options.binary, pathlib.Path(scratch)
         for title, running in {
-            "one process, on its HTTP thread": servers.single(binary, folder / "small", cores=2, signed=False),
-            "one process, with actors and signatures": servers.single(binary, folder / "large", cores=8, signed=True),
-            "three processes, on their HTTP and link threads": servers.cluster(binary, folder / "three-small", cores=2),
-            "three processes, with actors": servers.cluster(binary, folder / "three-large", cores=4),
+            "one process with few threads": servers.single(binary, folder / "small", cores=2, signed=False),
+            "one process with many threads and signatures": servers.single(binary, folder / "large", cores=8, signed=True),
+            "three processes with few threads": servers.cluster(binary, folder / "three-small", cores=2),
+            "three processes with many threads": servers.cluster(binary, folder / "three-large", cores=4),
         }.items():
             begun = time.monotonic()
             with running as endpoint:

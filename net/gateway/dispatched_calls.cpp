@@ -119,7 +119,8 @@ void DispatchedCalls::dispatch(Exchange exchange, const ServedOperation& served,
     call->search_charge = MemoryCharge(search_memory_);
     call->search_charge.grow(exchange.charged_bytes());
   }
-  call->worker = exchange.worker();
+  const size_t worker = call->worker = exchange.worker();
+  const bool is_aside = exchange.is_aside();
   call->served = &served;
   call->request = request;
   call->start = start;
@@ -129,6 +130,8 @@ void DispatchedCalls::dispatch(Exchange exchange, const ServedOperation& served,
   context.batch = workers_[call->worker]->batch.get();
   Dispatcher& next = filter != nullptr ? *filter : dispatcher_;
   next.execute(std::move(request), std::move(context), Completion(*this, std::move(call)));
+  // Nobody else wakes an actor that waits for the flush, and a side thread's next request may take long to parse.
+  if (is_aside) flush(worker);
 }
 
 void DispatchedCalls::finish(const std::shared_ptr<Call>& call, Exchange exchange) {
@@ -153,6 +156,10 @@ void DispatchedCalls::respond_result(const Call& call, Exchange exchange) {
   } catch (const std::exception& exception) {
     metrics_.record_exception(exception);
   }
+}
+
+void DispatchedCalls::set_thread(size_t worker, PostToThread post) {
+  if (workers_[worker]->batch) workers_[worker]->batch->set_thread(std::move(post));
 }
 
 void DispatchedCalls::flush(size_t worker) {

@@ -21,6 +21,7 @@ class DispatchedCalls {
   // `filter`, if given, passes the request on to the dispatcher.
   void dispatch(Exchange exchange, const ServedOperation& served, api::RequestPtr request, CallContext&& context,
                 std::chrono::steady_clock::time_point start, Dispatcher* filter);
+  void set_thread(size_t worker, PostToThread post);
   // Wakes the actors that have received requests from this thread.
   void flush(size_t worker);
   // Fails this thread's calls whose deadline and grace period have passed.

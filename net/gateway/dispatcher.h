@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -16,6 +17,9 @@
 
 namespace stator::net {
 
+// Makes a certain thread call the function soon, or returns false if that thread has ended. Any thread.
+using PostToThread = std::function<bool(std::function<void()>)>;
+
 // Requests that one thread read together and hands over together: starting them at once costs one wake-up
 // instead of one each. Belongs to that thread.
 class DispatchBatch {
@@ -23,6 +27,8 @@ class DispatchBatch {
   virtual ~DispatchBatch() = default;
   // Starts what was handed over since the last flush.
   virtual void flush() = 0;
+  // Before the first request, from a thread that can also take what follows from its requests later.
+  virtual void set_thread(PostToThread post) = 0;
 };
 
 struct CallContext {

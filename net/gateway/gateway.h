@@ -33,6 +33,7 @@ class Gateway final : public HttpHandler {
 
   void handle(Exchange exchange) override;
   HttpResponse refusal(Refusal reason) override { return responder_.refusal(reason); }
+  void thread_started(size_t worker, const PostToThread& post) override { calls_.set_thread(worker, post); }
   void end_of_batch(size_t worker) override { calls_.flush(worker); }
   void tick(size_t worker, std::chrono::steady_clock::time_point now) override;
 

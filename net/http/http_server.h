@@ -81,6 +81,8 @@ class HttpHandler {
   virtual void handle(Exchange exchange) = 0;
   // The answer to a request that was refused unread; its status is set by the server. On an io thread.
   virtual HttpResponse refusal(Refusal reason) = 0;
+  // On each io thread but the side threads, before its first request. `post` is a PostToThread (net/gateway/dispatcher.h).
+  virtual void thread_started(size_t /*worker*/, const std::function<bool(std::function<void()>)>& /*post*/) {}
   // After each batch of requests that an io thread found waiting, on that thread.
   virtual void end_of_batch(size_t /*worker*/) {}
   // Every sweep_interval on each io thread.
@@ -106,8 +108,6 @@ class HttpServer {
   // Serves a TCP connection that another process accepted, and owns its descriptor. Any thread; before stop().
   void adopt(int descriptor);
 
-  // Runs it on the first io thread, soon. Any thread; before stop().
-  void post(std::function<void()> work);
   // Serves a request that came by another way than a connection. `done` runs on an io thread, or is dropped if the server stops.
   // Any thread; before stop().
   void submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done);

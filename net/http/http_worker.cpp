@@ -43,6 +43,12 @@ void Mailbox::post(std::unique_ptr<ExchangeState> state) {
   boost::asio::post(worker_->io(), [worker = worker_] { worker->drain_mailbox(); });
 }
 
+bool Mailbox::post_work(std::function<void()> work) {
+  const std::lock_guard worker_lock(worker_mutex_);
+  if (worker_ != nullptr) boost::asio::post(worker_->io(), std::move(work));
+  return worker_ != nullptr;
+}
+
 void Mailbox::take(std::vector<std::unique_ptr<ExchangeState>>& out) {
   STATOR_ASSERT(out.empty(), "what was taken before is dealt with");
   const std::lock_guard lock(mutex_);
@@ -168,6 +174,7 @@ void HttpWorker::choose_time_slice() {
 
 // Takes all that is ready before it sleeps again, up to a bound, and tells the handler after each such batch.
 void HttpWorker::run() {
+  if (!may_be_slow()) shared_->handler->thread_started(index_, std::bind_front(&Mailbox::post_work, mailbox_));
   while (io_.run_one() != 0) {
     os::RunningJob::next();
     for (int taken = 1; taken < kBatchMax && io_.poll_one() != 0; ++taken) os::RunningJob::next();

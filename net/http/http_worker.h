@@ -39,6 +39,8 @@ class Mailbox {
   explicit Mailbox(HttpWorker& worker) : worker_(&worker) {}
   // An answer or a step for the io thread; dropped once closed.
   void post(std::unique_ptr<ExchangeState> state);
+  // The io thread calls `work`, even if it is about to end. Returns false once closed.
+  bool post_work(std::function<void()> work);
   // All that was posted, in order. The io thread.
   void take(std::vector<std::unique_ptr<ExchangeState>>& out);
   // No post reaches the worker afterwards.

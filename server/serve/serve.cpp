@@ -14,7 +14,6 @@
 
 #include "actors/node/node.h"
 #include "actors/partition/key_insights.h"
-#include "actors/replica/turn_queue.h"
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
 #include "api/scaling/scaling_operations.h"
@@ -202,7 +201,6 @@ class ServerProcess {
     if (api_) {
       node_->hand_over();
       pthread_sigmask(SIG_UNBLOCK, &signals_, nullptr);  // the next one ends the process at once
-      home_.set(nullptr);
       regions_.stop_forwarded();
       api_->stop(kDrainTime);
       console_->stop();
@@ -344,7 +342,6 @@ class ServerProcess {
     if (keys_) spdlog::debug("master key id={}", keys_->id());
     users_.emplace(guard_, keys_);
     actors::NodeOptions& options = node_options_;
-    if (plan_.in_place) options.home = &home_;
     keep_free_memory_longer(plan_input_.resources.memory_bytes);
     options.index_lag = tests_.index_lag();
     options.holds_expiry = tests_.holds_expiry();
@@ -425,7 +422,6 @@ class ServerProcess {
       metrics_.open_connections.Set(static_cast<double>(api_->open_connections()));
       metrics_.request_memory_bytes.Set(static_cast<double>(api_->memory_bytes()));
     });
-    home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
     running_ = node_.get();
     watchdog_.set_listener([this](const os::Stalls& stalls) { node_->report_stalls(stalls); });
     if (!config_.in_memory) disk_->reserve().make_room_for_small_files();
@@ -478,7 +474,6 @@ class ServerProcess {
   ServerReloads reloads_;
   ServerHealth health_{{config_, serving_, running_, tests_, keeper_, guard_, reloads_, watchdog_, ports_}};
   std::optional<AccessState> users_;
-  actors::HomeThread home_;
   actors::NodeOptions node_options_ = node_options_of(config_, plan_);
   std::unique_ptr<storage::Encryption> encryption_;
   std::unique_ptr<actors::Node> node_;

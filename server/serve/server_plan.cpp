@@ -41,10 +41,10 @@ void keep_free_memory_longer(uint64_t memory_bytes) {
 void log_plan(const PlanInput& input, const ResourcePlan& plan) {
   const Resources& resources = input.resources;
   spdlog::info(
-      "sized for cores={} memory_mib={} http_threads={} actor_threads={} readers={} item_writers={} in_place={} "
+      "sized for cores={} memory_mib={} http_threads={} actor_threads={} readers={} item_writers={} "
       "write_buffer_mib={} block_cache_mib={} open_tables={} requests_mib={} open_table_mib={}",
       resources.cores, resources.memory_bytes >> 20U, plan.http_threads, plan.actor_threads, plan.reader_threads,
-      plan.item_writers, plan.in_place, plan.write_buffer_bytes >> 20U, plan.block_cache_bytes >> 20U, plan.open_tables,
+      plan.item_writers, plan.write_buffer_bytes >> 20U, plan.block_cache_bytes >> 20U, plan.open_tables,
       plan.memory.requests >> 20U, plan.open_table_bytes >> 20U);
   if (plan.connections < net::HttpLimits{}.connections_max) {
     spdlog::warn("the limit on open files allows fewer connections limit={} connections_max={} raise_with=\"ulimit -n\"",

@@ -14,8 +14,8 @@ namespace {
 
 constexpr uint64_t kPlanMib = uint64_t{1} << 20U;
 
-// On so few cores, handing a request from thread to thread costs more than it gains.
-constexpr unsigned kInPlaceCoresMax = 2;
+// On so few cores, a second thread of any kind costs more than it gains.
+constexpr unsigned kSingleThreadsCoresMax = 2;
 // Threads beyond these would mostly wait for the locks that they share.
 constexpr uint64_t kPoolThreadsMax = 64;
 // The allocator keeps memory for each thread, so large pools need a machine whose memory matches its cores.
@@ -33,7 +33,7 @@ constexpr uint64_t kStorageBytesMin = 64 * kPlanMib;  // the smallest buffers, a
 void plan_threads(const PlanInput& input, ResourcePlan& plan) {
   const unsigned cores = input.resources.cores;
   plan.search_threads = std::max(cores, 1U);
-  if (cores > kInPlaceCoresMax) {
+  if (cores > kSingleThreadsCoresMax) {
     // A put costs the HTTP threads about as much as the replicas and the storage together.
     const unsigned half = (cores + 1) / 2;
     const auto affordable = static_cast<unsigned>(std::min(input.resources.memory_bytes / kMemoryPerPoolThread, kPoolThreadsMax));
@@ -44,7 +44,6 @@ void plan_threads(const PlanInput& input, ResourcePlan& plan) {
     plan.table_partitions = std::min(cores, 32U);
   }
   if (input.http_threads != 0) plan.http_threads = input.http_threads;
-  plan.in_place = cores <= kInPlaceCoresMax && plan.http_threads == 1;
 }
 
 // Divides --memory. The shares add up to it, unless it is too small for the least that the item databases need.

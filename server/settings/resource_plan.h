@@ -26,7 +26,6 @@ struct ResourcePlan {
   unsigned reader_threads = 2;
   unsigned search_threads = 1;
   unsigned item_writers = 1;
-  bool in_place = true;           // the HTTP thread runs the replicas' turns (actors/replica/turns.h)
   unsigned table_partitions = 1;  // up to which a single process splits a busy table
 
   // Totals of the node's item databases. LevelDB may hold twice the write buffer.

@@ -11,8 +11,6 @@ from harness.vector_tables import nearest, point, settled, vector_index
 from harness.waiting import wait_until
 from playwright.sync_api import expect
 
-pytestmark = pytest.mark.one_path
-
 
 @pytest.fixture(scope="module")
 def buckets(tmp_path_factory):

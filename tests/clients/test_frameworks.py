@@ -8,7 +8,7 @@ import pytest
 from harness.manual import VARIABLES
 from harness.server import ROOT
 
-pytestmark = [pytest.mark.one_path, pytest.mark.timeout(1500)]  # the first test installs the frameworks
+pytestmark = pytest.mark.timeout(1500)  # the first test installs the frameworks
 
 FOLDER = pathlib.Path(__file__).with_name("frameworks")
 PYTHON = [ROOT / "deploy/python", "--with", FOLDER]

@@ -11,8 +11,6 @@ from harness import tables
 from harness.commands import run
 from harness.server import ROOT
 
-pytestmark = pytest.mark.one_path
-
 FOLDER = pathlib.Path(__file__).with_name("analysts")
 EXTREMES = ["9" * 38, "-1" + "0" * 125, "1e-130", "-1.23e-21", str(2**63), str(-(2**63) - 1), "1" * 24 + ".5", "0", "0.5"]
 ITEM = {

@@ -16,8 +16,6 @@ from harness.server import BINARY
 from harness.service_proxy import Refusal, ServiceProxy, in_turn, refusing
 from harness.waiting import DEADLINE_S, wait_until
 
-pytestmark = pytest.mark.one_path
-
 CONNECTIONS = 16
 
 

@@ -31,7 +31,6 @@ def test_acknowledged_writes_survive_kills(own_server, tmp_path, long_run, fault
             server.kill()
             if kill % 4 == 0:
                 kill_while_it_starts(server, moments)
-            # With two cores, requests are handled in place (actors/replica/turns.h).
             server.args = ["--cores", "8" if kill % 2 else "2"]
             recovery = server.start()
             progress(f"kill {kill}/{kills}: {load.responses} responses so far, serving again after {recovery * 1000:.0f} ms")

@@ -14,7 +14,7 @@ SAMPLE = [
     "leader_counts_itself_unsynced",
     "answer_before_apply",
     "retry_in_flight_not_seen",
-    "role_changes_unreported_in_place",
+    "leaders_are_not_listed",
     "missing_object_is_empty",
     "horizon_of_one_region",
     "copies_fill_the_link",

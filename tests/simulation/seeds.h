@@ -42,9 +42,9 @@ class ReplayCommand {
   ReplayCommand(const ReplayCommand&) = delete;
 
   // `remark` follows the command as a shell comment.
-  const char* set(uint64_t seed, const char* remark = "") {
-    std::snprintf(text(), kSize, "replay: STATOR_SEED=%llu tests/%s --gtest_filter=%s%s%s\n",
-                  static_cast<unsigned long long>(seed), binary_, test_, *remark == '\0' ? "" : "  # ", remark);
+  const char* set(uint64_t seed) {
+    std::snprintf(text(), kSize, "replay: STATOR_SEED=%llu tests/%s --gtest_filter=%s\n", static_cast<unsigned long long>(seed),
+                  binary_, test_);
     return text();
   }
 

@@ -20,7 +20,7 @@ SUBFOLDERS = {
     "net": ["socket", "link", "regions", "client", "http", "gateway", "faults", "admin", "console"],
     "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "regions", "node"],
     "server": ["settings", "output", "remote", "recovery", "init", "serve"],
-    "cli": ["options", "client", "recovery", "cluster", "init", "data", "copy", "diff", "sql", "streams", "admin", "demo"],
+    "cli": ["options", "client", "recovery", "cluster", "init", "data", "copy", "diff", "undo", "sql", "streams", "admin", "demo"],
     "cli/cluster": ["local", "remote", "launch", "status", "commands"],
 }
 PURE = {"model", "api", "raft", "cluster"}

@@ -5,16 +5,15 @@
 
 namespace stator::simulated {
 
-HttpThread::HttpThread(net::Dispatcher& node, actors::HomeThread& home)
-    : home_(home), batch_(node.new_batch()), thread_([this] { loop(); }) {
-  home_.set([this](std::function<void()> work) {
-    ++home_posts_;
-    post(std::move(work));
+HttpThread::HttpThread(net::Dispatcher& node) : batch_(node.new_batch()), thread_([this] { loop(); }) {
+  batch_->set_thread([this, takes_turns = takes_turns_](std::function<void()> work) {
+    if (*takes_turns) post(std::move(work));
+    return *takes_turns;
   });
 }
 
 HttpThread::~HttpThread() {
-  home_.set(nullptr);
+  *takes_turns_ = false;
   post([this] { stopping_ = true; });
   thread_.join();
 }

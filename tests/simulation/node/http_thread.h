@@ -1,5 +1,5 @@
-// HttpThread: the event loop of a small machine's only HTTP thread, without its sockets. Like net::HttpWorker, it runs everything
-// that is ready and then flushes the node's batch. It is also the node's home thread, as in server/serve/serve.cpp.
+// HttpThread: the event loop of an HTTP thread, without its sockets. Like net::HttpWorker, it runs everything
+// that is ready and then flushes the node's batch.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,6 @@
 #include <thread>
 #include <vector>
 
-#include "actors/replica/turns.h"
 #include "net/gateway/dispatcher.h"
 #include "tests/simulation/node/scheduler.h"
 
@@ -16,8 +15,8 @@ namespace stator::simulated {
 
 class HttpThread {
  public:
-  // The thread belongs to the caller's machine. Both arguments outlive this object.
-  HttpThread(net::Dispatcher& node, actors::HomeThread& home);
+  // The thread belongs to the caller's machine. The node outlives this object.
+  explicit HttpThread(net::Dispatcher& node);
   // Waits until everything that was posted has run.
   ~HttpThread();
   HttpThread(const HttpThread&) = delete;
@@ -29,19 +28,16 @@ class HttpThread {
 
   // Whether the caller was called by a flush of the batch.
   bool is_flushing() const { return flushing_ == running(); }
-  // How often other threads have passed turns to this one.
-  uint64_t home_posts() const { return home_posts_; }
 
  private:
   void loop();
 
   // No lock is needed, because a simulated thread runs until it waits.
-  actors::HomeThread& home_;
+  const std::shared_ptr<bool> takes_turns_ = std::make_shared<bool>(true);
   const std::unique_ptr<net::DispatchBatch> batch_;
   std::vector<std::function<void()>> ready_;
   Thread* idle_ = nullptr;      // the thread, while it waits for work
   Thread* flushing_ = nullptr;  // the thread, while it flushes
-  uint64_t home_posts_ = 0;
   bool stopping_ = false;
   std::thread thread_;
 };

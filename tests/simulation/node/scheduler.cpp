@@ -93,7 +93,6 @@ constinit Thread& main_thread = main_storage.thread;
 constinit Thread* current = &main_storage.thread;
 constinit Nanos time_now = kClockStart;
 constinit uint64_t random_state = 0;
-constinit Path chosen_path = Path::kActors;
 constinit uint64_t digest = 0;
 constinit uint64_t switches = 0;
 constinit uint64_t threads_started = 0;
@@ -246,8 +245,7 @@ On::~On() {
 
 Machine& here() { return current->machine ? *current->machine : world(); }
 
-void begin_run(uint64_t seed, Path path) {
-  chosen_path = path;
+void begin_run(uint64_t seed) {
   main_thread.machine = &world();
   events.clear();
   time_now = kClockStart;
@@ -255,7 +253,6 @@ void begin_run(uint64_t seed, Path path) {
   digest = switches = threads_started = 0;
 }
 
-Path path_of_run() { return chosen_path; }
 Nanos now() { return time_now; }
 Nanos read_clock() { return time_now += 50; }
 Nanos wall_clock_ahead() { return current->machine ? current->machine->wall_clock_ahead : 0; }

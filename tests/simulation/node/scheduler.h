@@ -12,7 +12,6 @@
 #include <cstdint>
 #include <string>
 
-#include "tests/simulation/node/path.h"
 
 namespace stator::simulated {
 
@@ -49,10 +48,7 @@ class On {
 Machine& here();
 
 // A run begins: time and chance start anew. Requires that all threads but the calling one have ended.
-void begin_run(uint64_t seed, Path path);
-inline void begin_run(uint64_t seed) { begin_run(seed, path_of_seed(seed)); }
-// The path that all nodes of this run take.
-Path path_of_run();
+void begin_run(uint64_t seed);
 // Since the run began.
 Nanos now();
 // Uniform in [0, bound), from the run's seed.

@@ -21,7 +21,7 @@ inline void for_each_seed(const simulation::Seeds& seeds, const std::function<vo
   const std::string test = std::string(info.test_suite_name()) + "." + info.name();
   simulation::ReplayCommand replay("simulation_node", test.c_str());
   for (uint64_t seed = seeds.first; seed < seeds.first + seeds.count; ++seed) {
-    const char* command = replay.set(seed, path_label(path_of_seed(seed)));
+    const char* command = replay.set(seed);
     try {
       run(seed);
     } catch (const simulation::Violation& violation) {

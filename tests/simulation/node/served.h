@@ -9,8 +9,8 @@
 namespace stator::simulated {
 
 struct Served : Cluster {
-  Served(Path path, size_t nodes, uint32_t formats_max = cluster::kLogFormatVersion) : Cluster(1) {
-    begin_run(1, path);
+  explicit Served(size_t nodes, uint32_t formats_max = cluster::kLogFormatVersion) : Cluster(1) {
+    begin_run(1);
     Network::get().reset();
     begin(nodes, formats_max);
     client.emplace(*this, counts, 1);

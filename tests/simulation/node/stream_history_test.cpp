@@ -6,7 +6,6 @@
 #include <thread>
 
 #include "api/json_fields.h"
-#include "tests/simulation/node/both_paths.h"
 #include "tests/simulation/node/served.h"
 #include "tests/simulation/seeds.h"
 
@@ -93,8 +92,8 @@ void restart_all_after(Cluster& cluster, const std::function<void(Host&)>& meanw
 }
 
 // Each round draws the lengths of the two histories, so the readers' places lie before, within and behind the new one.
-TEST_ON_BOTH_PATHS(StreamSimulation, ReadersMissNothingAfterFoldersArePutBack) {
-  Served cluster(path, 3);
+TEST(StreamSimulation, ReadersMissNothingAfterFoldersArePutBack) {
+  Served cluster(3);
   Client client(cluster, cluster.counts, 2);
   create_streamed_table(client, "Orders");
   put_some(client, "first", 1);
@@ -135,8 +134,8 @@ void write_until_refused(Client& client, const std::string& table, bool transact
   }
 }
 
-TEST_ON_BOTH_PATHS(StreamSimulation, WritesBesideDeleteTableHaveRecords) {
-  Served cluster(path, 3);
+TEST(StreamSimulation, WritesBesideDeleteTableHaveRecords) {
+  Served cluster(3);
   Client client(cluster, cluster.counts, 2);
   create_streamed_table(client, "Home");
   for (uint64_t round = 0; round < 10; ++round) {

@@ -2,7 +2,6 @@
 // Drawn faults do the same to it in NodeSimulation.KeepsItsPromises; here they happen every time.
 #include <gtest/gtest.h>
 
-#include "tests/simulation/node/both_paths.h"
 #include "tests/simulation/node/workload.h"
 #include "tests/simulation/seeds.h"
 
@@ -11,8 +10,8 @@ namespace {
 
 constexpr int kSteps = 150;  // between two splits
 
-TEST_ON_BOTH_PATHS(StreamSimulation, AReaderFollowsThroughSplitsAndPowerCuts) {
-  begin_run(1, path);
+TEST(StreamSimulation, AReaderFollowsThroughSplitsAndPowerCuts) {
+  begin_run(1);
   Network::get().reset();
   Cluster cluster(1);
   cluster.begin(3);

@@ -103,7 +103,9 @@ class ScriptedClaims final : public RelayRun {
     require(has_split, "the table does not split");
     for (size_t i = 1; i < call.writes.size(); i += 2)
       write(third, {WriteKind::kSingle, {{call.writes[i].item, Verb::kDelete, ++last_number_}}});
-    for (int i = 0; i < 6; ++i) write(third, {WriteKind::kSingle, {put("Throttled", kLargeBytes)}});
+    // Retries of these would take until after the batch's deadline.
+    for (int i = 0; i < 6; ++i)
+      write([&third] { return &third; }, {WriteKind::kSingle, {put("Throttled", kLargeBytes)}}, kTimeout, 1);
     Network::get().heal();
     sender.join();
     check_claims();

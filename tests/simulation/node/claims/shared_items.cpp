@@ -32,7 +32,11 @@ class SharedItems final : public Workload {
     const WriteCall call = draw_call(client);
     last_written_ = call.writes.back().item;
     const uint64_t called = histories_.moment();
-    const WriteResponse response = write_with_retries([this] { return cluster_.any(); }, call, timeout, kAttempts);
+    WriteResponse response = write_with_retries([this] { return cluster_.any(); }, call, timeout, kAttempts);
+    // Only the leader that has throttled a retry refuses the earlier attempts, and leaders change all the time here
+    // (docs/concepts/guarantees.md). ScriptedClaims checks it under one leader.
+    if (response.text == "ProvisionedThroughputExceededException after an attempt of unknown outcome")
+      std::ranges::replace(response.claims, Claim::kRefused, Claim::kUnknown);
     histories_.add_write(call, response, called);
     const auto has = [&response](Claim claim) { return std::ranges::count(response.claims, claim) != 0; };
     if (has(Claim::kMade)) ++probes_["write of kind " + std::to_string(static_cast<int>(call.kind))];

@@ -40,7 +40,7 @@ TEST(DiskSimulation, LosesNothing) {
   simulation::ReplayCommand replay("simulation_node", "DiskSimulation.LosesNothing");
   Probes all;
   for (uint64_t seed = first; seed < first + runs; ++seed) {
-    const char* command = replay.set(seed, path_label(path_of_seed(seed)));
+    const char* command = replay.set(seed);
     const double begun = processor_seconds();
     try {
       const Report report = DiskRun(seed).run_disks();

@@ -91,7 +91,7 @@ TEST(BulkSimulation, EachLineHappensOnce) {
   simulation::ReplayCommand replay("simulation_node", "BulkSimulation.EachLineHappensOnce");
   Probes all;
   for (uint64_t seed = first; seed < first + runs; ++seed) {
-    const char* command = replay.set(seed, path_label(path_of_seed(seed)));
+    const char* command = replay.set(seed);
     try {
       const Report report = BulkRun(seed).run_bulk_puts();
       for (const auto& [name, count] : report.probes) all[name] += count;

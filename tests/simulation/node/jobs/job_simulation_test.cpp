@@ -61,7 +61,7 @@ TEST(JobSimulation, LosesNothing) {
   simulation::ReplayCommand replay("simulation_node", "JobSimulation.LosesNothing");
   Probes all;
   for (uint64_t seed = first; seed < first + runs; ++seed) {
-    const char* command = replay.set(seed, path_label(path_of_seed(seed)));
+    const char* command = replay.set(seed);
     const double begun = processor_seconds();
     try {
       const Report report = JobRun(seed).run_jobs();
@@ -87,10 +87,10 @@ TEST(JobSimulation, EqualSeedsGiveEqualRuns) {
 }
 
 // Three nodes in the world of the runs, without drawn faults.
-class ScriptedJobs : public testing::TestWithParam<Path> {
+class ScriptedJobs : public testing::Test {
  protected:
   ScriptedJobs() {
-    begin_run(1, GetParam());
+    begin_run(1);
     Network::get().reset();
   }
   ~ScriptedJobs() override {
@@ -146,7 +146,7 @@ class ScriptedJobs : public testing::TestWithParam<Path> {
   Span moment;
 };
 
-TEST_P(ScriptedJobs, AnEarlierReleaseThatWasKilledWhileArchivingKeepsItsTimeline) {
+TEST_F(ScriptedJobs, AnEarlierReleaseThatWasKilledWhileArchivingKeepsItsTimeline) {
   world.kinesis_table.clear();
   begin(world.host_options());
   world.create_table(*client, "Ledger");
@@ -162,7 +162,7 @@ TEST_P(ScriptedJobs, AnEarlierReleaseThatWasKilledWhileArchivingKeepsItsTimeline
   EXPECT_EQ(timelines(), 1u);
 }
 
-TEST_P(ScriptedJobs, AFolderOfAnEarlierReleaseThatLacksArchivedWritesBeginsATimeline) {
+TEST_F(ScriptedJobs, AFolderOfAnEarlierReleaseThatLacksArchivedWritesBeginsATimeline) {
   world.kinesis_table.clear();
   begin(world.host_options());
   world.create_table(*client, "Ledger");
@@ -187,7 +187,7 @@ TEST_P(ScriptedJobs, AFolderOfAnEarlierReleaseThatLacksArchivedWritesBeginsATime
   EXPECT_EQ(timelines(), 2u);
 }
 
-TEST_P(ScriptedJobs, ACopyLeavesATimelineThatTheOriginalHasNotExtendedYet) {
+TEST_F(ScriptedJobs, ACopyLeavesATimelineThatTheOriginalHasNotExtendedYet) {
   world.kinesis_table.clear();
   begin(world.host_options());
   world.create_table(*client, "Ledger");
@@ -212,7 +212,7 @@ TEST_P(ScriptedJobs, ACopyLeavesATimelineThatTheOriginalHasNotExtendedYet) {
   EXPECT_EQ(timelines(), 2u);
 }
 
-TEST_P(ScriptedJobs, AProgressThatStaysDamagedEndsItsTimelineAndDeletesNothing) {
+TEST_F(ScriptedJobs, AProgressThatStaysDamagedEndsItsTimelineAndDeletesNothing) {
   world.kinesis_table.clear();
   begin(world.host_options());
   world.create_table(*client, "Ledger");
@@ -234,7 +234,7 @@ TEST_P(ScriptedJobs, AProgressThatStaysDamagedEndsItsTimelineAndDeletesNothing) 
   check_table(world, *client, "Copy", world.ledger(), {second * kWallSecond, second * kWallSecond}, "before the damage");
 }
 
-TEST_P(ScriptedJobs, KinesisCountsAGapInAShardOfWhichNothingWasDelivered) {
+TEST_F(ScriptedJobs, KinesisCountsAGapInAShardOfWhichNothingWasDelivered) {
   begin(world.host_options());
   world.kinesis.reachable = false;
   world.trigger_table.clear();
@@ -255,7 +255,7 @@ TEST_P(ScriptedJobs, KinesisCountsAGapInAShardOfWhichNothingWasDelivered) {
   EXPECT_EQ(probes["kinesis counted a gap"], 1u);
 }
 
-TEST_P(ScriptedJobs, AStreamThatBeginsAndExpiresWhileNoNodeRunsTheTriggerIsAGap) {
+TEST_F(ScriptedJobs, AStreamThatBeginsAndExpiresWhileNoNodeRunsTheTriggerIsAGap) {
   bool allowed = true;
   HostOptions options = world.host_options();
   options.configure = [&allowed, usual = options.configure](Host& host, actors::NodeOptions& node) {
@@ -283,7 +283,7 @@ TEST_P(ScriptedJobs, AStreamThatBeginsAndExpiresWhileNoNodeRunsTheTriggerIsAGap)
   EXPECT_EQ(probes["trigger counted a gap"], 1u);
 }
 
-TEST_P(ScriptedJobs, ASlowEventIsNotOvertakenWhateverHappensToItsNode) {
+TEST_F(ScriptedJobs, ASlowEventIsNotOvertakenWhateverHappensToItsNode) {
   world.kinesis_table.clear();
   world.trigger_timeout_s = 25;
   world.webhook.failures = world.webhook.slow_calls = 0;
@@ -317,7 +317,7 @@ TEST_P(ScriptedJobs, ASlowEventIsNotOvertakenWhateverHappensToItsNode) {
   }
 }
 
-TEST_P(ScriptedJobs, AnEventThatFailsUntilLaterShardsHaveExpiredIsNotOvertaken) {
+TEST_F(ScriptedJobs, AnEventThatFailsUntilLaterShardsHaveExpiredIsNotOvertaken) {
   world.kinesis_table.clear();
   world.webhook.failures = world.webhook.slow_calls = 0;
   world.webhook.reachable = false;
@@ -337,7 +337,7 @@ TEST_P(ScriptedJobs, AnEventThatFailsUntilLaterShardsHaveExpiredIsNotOvertaken) 
   EXPECT_EQ(probes["trigger counted a gap"], 1u);
 }
 
-TEST_P(ScriptedJobs, ANewArchiveOfEncryptedNodesIsEncrypted) {
+TEST_F(ScriptedJobs, ANewArchiveOfEncryptedNodesIsEncrypted) {
   HostOptions options = world.host_options();
   options.configure = [usual = options.configure](Host& host, actors::NodeOptions& node) {
     usual(host, node);
@@ -356,7 +356,7 @@ TEST_P(ScriptedJobs, ANewArchiveOfEncryptedNodesIsEncrypted) {
   for (const std::string& name : *names) EXPECT_TRUE(world.backup_store.objects[name].starts_with("stator-sealed\n")) << name;
 }
 
-TEST_P(ScriptedJobs, CapacityFollowsTheLoadAfterAFailover) {
+TEST_F(ScriptedJobs, CapacityFollowsTheLoadAfterAFailover) {
   world.kinesis_table.clear();
   begin(world.host_options());
   const Table& table = world.create_table(*client, "Ledger");
@@ -383,9 +383,6 @@ TEST_P(ScriptedJobs, CapacityFollowsTheLoadAfterAFailover) {
       "the capacity does not follow the load");
   EXPECT_EQ(units, 3u);  // a write a second is 40 % of 2.5
 }
-
-INSTANTIATE_TEST_SUITE_P(, ScriptedJobs, testing::ValuesIn(kPaths),
-                         [](const auto& test) { return test.param == Path::kInPlace ? "InPlace" : "Actors"; });
 
 }  // namespace
 }  // namespace stator::simulated::jobs

@@ -75,7 +75,7 @@ void compare_cluster_sizes(uint64_t seed) {
   const std::vector<size_t> per_node = scale_setting("STATOR_SCALE_PARTITIONS", "8");
   ASSERT_TRUE(per_node.size() == 1 && per_node[0] != 0 && per_node[0] % kScalePartitionsPerTable == 0)
       << "STATOR_SCALE_PARTITIONS is a multiple of " << kScalePartitionsPerTable;
-  std::printf("seed %llu, %s\n", static_cast<unsigned long long>(seed), path_label(path_of_seed(seed)));
+  std::printf("seed %llu\n", static_cast<unsigned long long>(seed));
   std::vector<ScaleCosts> sizes;
   for (const size_t nodes : scale_setting("STATOR_SCALE_NODES", "9,21")) {
     ASSERT_TRUE(nodes >= 6 && nodes <= cluster::kNodesMax && nodes % 3 == 0)
@@ -91,7 +91,7 @@ void compare_cluster_sizes(uint64_t seed) {
 }
 
 TEST(ScaleSimulation, ANodeOfALargerClusterWorksNoHarder) {
-  for_each_seed(simulation::Seeds::of_environment(kPaths.size()), compare_cluster_sizes);
+  for_each_seed(simulation::Seeds::of_environment(1), compare_cluster_sizes);
 }
 
 }  // namespace

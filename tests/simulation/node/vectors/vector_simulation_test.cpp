@@ -83,7 +83,7 @@ TEST(VectorSimulation, AgreesWithAnExactModel) {
   const auto [first, runs] = simulation::Seeds::of_environment(kVectorSetups.size());
   simulation::ReplayCommand replay("simulation_node", "VectorSimulation.AgreesWithAnExactModel");
   for (uint64_t seed = first; seed < first + runs; ++seed) {
-    const char* command = replay.set(seed, path_label(path_of_seed(seed)));
+    const char* command = replay.set(seed);
     try {
       Report report = VectorRun(seed).run_searches();
       std::cout << "seed " << seed << ": " << report.faults << " faults, " << report.probes["partition split"]

@@ -16,15 +16,12 @@ ResourcePlan plan_of_machine(unsigned cores, uint64_t mib, uint64_t descriptors 
   return plan_resources({.resources = {cores, mebibytes(mib)}, .descriptors = descriptors});
 }
 
-TEST(ResourcePlan, FewCoresWorkInPlaceAndDoNotSplit) {
+TEST(ResourcePlan, FewCoresHaveOneThreadOfEachKindAndDoNotSplit) {
   for (const unsigned cores : {1U, 2U}) {
     const ResourcePlan plan = plan_of_machine(cores, 1024);
-    EXPECT_TRUE(plan.in_place);
     EXPECT_THAT((std::vector{plan.http_threads, plan.actor_threads, plan.item_writers, plan.table_partitions}),
                 testing::Each(1U));
   }
-  EXPECT_FALSE(plan_of_machine(3, 1024).in_place);
-  EXPECT_FALSE(plan_resources({.resources = {2, mebibytes(1024)}, .http_threads = 2}).in_place);
 }
 
 TEST(ResourcePlan, ThreadsFollowTheCoresUpToALimit) {

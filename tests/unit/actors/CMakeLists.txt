@@ -1,0 +1,1 @@
+stator_test(unit_actors DEPS stator_actors)
