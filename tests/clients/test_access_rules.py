@@ -281,7 +281,7 @@ def test_a_table_that_is_being_filled_can_only_be_described_and_cancelled(world)
     answers = {rule["name"]: world.send(rule, world.root, "filling") for rule in about_tables if rule["name"] not in ending}
     lists = {name for name in answers if name.startswith("AnyScaleFrontendService.Describe")}
     done = {name for name, (status, text) in answers.items() if status >= 500 or (status == 200 and "ResourceNotFound" not in text)}
-    assert done - lists == {"DescribeTable", "DeleteTrigger", "PauseTrigger", "ResumeTrigger"}  # the trigger is another table's
+    assert done - lists == {"DescribeTable", "DeleteTrigger"}  # the trigger is another table's
     assert client.describe_table(TableName="filling")["Table"]["TableStatus"] == "CREATING"
     assert world.send(rule_of("CancelJobs"), world.root, "filling") == (200, '{"Cancelled":1}')
     assert [one["ImportStatus"] for one in client.list_imports()["ImportSummaryList"]] == ["FAILED"]

@@ -44,6 +44,7 @@ ARGUMENTS = {
     "table update": ["sample", "--stream", "on"],
     "trigger create": ["sample", "--exec", "true"],
     "trigger update": ["sample", "--exec", "true"],
+    "undo": ["sample", "--from", "10m", "--to", "now", "--yes"],
 }
 
 
