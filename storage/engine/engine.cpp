@@ -63,6 +63,7 @@ Engine::Engine(FileSystem& files, std::string path, const EngineOptions& options
 Result<std::unique_ptr<Engine>> Engine::open(FileSystem& files, const std::string& path,
                                              const EngineOptions& options, StorageObserver& observer) {
   std::unique_ptr<Engine> engine(new Engine(files, path, options, observer));
+  engine->env_->defer_log_switches();
   leveldb::Options leveldb_options;
   leveldb_options.create_if_missing = true;
   leveldb_options.paranoid_checks = true;

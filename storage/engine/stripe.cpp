@@ -43,7 +43,7 @@ void Stripe::write_memory_table(os::UncheckedLock writing) {
   if (writing.owns_lock()) release_at_next_log(nullptr);
 }
 
-std::unique_ptr<leveldb::WritableFile> Stripe::log_created(const std::string& name, std::unique_ptr<leveldb::WritableFile> log) {
+void Stripe::log_begun(const std::string& name) {
   const os::MutexLock lock(mutex_);
   if (!log_.empty()) {
     if (full_log_.empty()) scheduler_.change_urgency(number_, 1);
@@ -54,6 +54,9 @@ std::unique_ptr<leveldb::WritableFile> Stripe::log_created(const std::string& na
   log_ = name;
   // Only a writer begins a log, so this is the thread that holds the lock.
   if (to_release_ != nullptr) std::exchange(to_release_, nullptr)->unlock();
+}
+
+std::unique_ptr<leveldb::WritableFile> Stripe::log_created(std::unique_ptr<leveldb::WritableFile> log) {
   return logs_ != nullptr ? logs_->add(std::move(log)) : std::move(log);
 }
 

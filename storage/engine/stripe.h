@@ -40,8 +40,8 @@ class Stripe final : private DatabaseHooks {
   void write_memory_table(os::UncheckedLock writing);
 
  private:
-  std::unique_ptr<leveldb::WritableFile> log_created(const std::string& name,
-                                                     std::unique_ptr<leveldb::WritableFile> log) override;
+  void log_begun(const std::string& name) override;
+  std::unique_ptr<leveldb::WritableFile> log_created(std::unique_ptr<leveldb::WritableFile> log) override;
   void log_removed(const std::string& name) override;
   leveldb::Status before_table() override;
   void table_grew() override { scheduler_.yield(number_); }

@@ -405,20 +405,34 @@ leveldb::Status DatabaseEnv::NewRandomAccessFile(const std::string& name, leveld
   return TableFile::as_damage(status, name);
 }
 
-leveldb::Status DatabaseEnv::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
-  *file = nullptr;
+leveldb::Status DatabaseEnv::create_file(const std::string& name, std::unique_ptr<leveldb::WritableFile>& file) {
   leveldb::WritableFile* inner = nullptr;
+  leveldb::WritableFile* wrapped = nullptr;
   leveldb::Status status = hooks_ != nullptr && is_table(name) ? hooks_->before_table() : leveldb::Status::OK();
   if (status.ok()) status = files_.NewWritableFile(name, &inner);
-  if (status.ok()) status = wrap(name, inner, zeros_ahead_, file);
-  if (status.ok() && is_log(name)) {
+  if (status.ok()) status = wrap(name, inner, zeros_ahead_, &wrapped);
+  if (!status.ok()) return status;
+  file.reset(wrapped);
+  if (hooks_ != nullptr && is_log(name)) file = hooks_->log_created(std::move(file));
+  if (is_manifest(std::string_view(name).substr(name.rfind('/') + 1))) file = new_manifest_writer(*this, files_, name, std::move(file));
+  return status;
+}
+
+leveldb::Status DatabaseEnv::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
+  std::unique_ptr<leveldb::WritableFile> made;
+  leveldb::Status status;
+  if (defers_logs_ && is_log(name)) {
+    made = log_switch_.begin([this, name](LogSwitch::File& log) { return create_file(name, log); });
+  } else {
+    status = create_file(name, made);
+  }
+  *file = made.release();
+  if (!status.ok() || !is_log(name)) return status;
+  {
     const std::lock_guard lock(mutex_);
     logs_.push_back(name);
   }
-  if (status.ok() && hooks_ != nullptr && is_log(name))
-    *file = hooks_->log_created(name, std::unique_ptr<leveldb::WritableFile>(*file)).release();
-  if (status.ok() && is_manifest(std::string_view(name).substr(name.rfind('/') + 1)))
-    *file = new_manifest_writer(*this, files_, name, std::unique_ptr<leveldb::WritableFile>(*file)).release();
+  if (hooks_ != nullptr) hooks_->log_begun(name);
   return status;
 }
 

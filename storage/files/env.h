@@ -31,6 +31,7 @@
 #include <thread>
 
 #include "leveldb/env.h"
+#include "storage/files/log_switch.h"
 
 namespace stator::storage {
 
@@ -85,9 +86,10 @@ struct EnvCounters {
 // What the owner of a database learns of its files, and decides about its background work. Called on LevelDB's threads.
 class DatabaseHooks {
  public:
-  // Returns the file through which LevelDB writes the new log. LevelDB holds its mutex.
-  virtual std::unique_ptr<leveldb::WritableFile> log_created(const std::string& name,
-                                                             std::unique_ptr<leveldb::WritableFile> log) = 0;
+  // LevelDB has begun a new log, whose file may not exist yet (log_switch.h). LevelDB holds its mutex.
+  virtual void log_begun(const std::string& name) = 0;
+  // Returns the file through which that log is written.
+  virtual std::unique_ptr<leveldb::WritableFile> log_created(std::unique_ptr<leveldb::WritableFile> log) = 0;
   virtual void log_removed(const std::string& name) = 0;
   // After an error the table is not created, and the database writes nothing more.
   virtual leveldb::Status before_table() = 0;
@@ -126,6 +128,11 @@ class DatabaseEnv : public leveldb::EnvWrapper {
                        DatabaseHooks* hooks = nullptr, SalvagePolicy* salvage = nullptr);
   ~DatabaseEnv() override;
 
+  // From now on, logs are created and closed outside LevelDB's mutex (log_switch.h). REQUIRES: no log is open.
+  void defer_log_switches() { defers_logs_ = true; }
+  // Completes such a switch. REQUIRES: the caller does not hold LevelDB's mutex, unless the database is being opened.
+  leveldb::Status finish_log_switch() { return log_switch_.finish(); }
+
   // The first failed sync of a closed log or of a directory; OK where none failed. Once set it stays.
   leveldb::Status latched() const;
   const EnvCounters& counters() const { return counters_; }
@@ -160,6 +167,7 @@ class DatabaseEnv : public leveldb::EnvWrapper {
   };
   leveldb::Status wrap(const std::string& name, leveldb::WritableFile* file, size_t zeros_ahead,
                        leveldb::WritableFile** out);
+  leveldb::Status create_file(const std::string& name, std::unique_ptr<leveldb::WritableFile>& file);
   leveldb::Status sync_directory_of(const std::string& name);
   void latch(const leveldb::Status& status);
   void run();
@@ -184,6 +192,9 @@ class DatabaseEnv : public leveldb::EnvWrapper {
   bool running_ = false;   // by mutex_
   bool stopping_ = false;  // by mutex_
   std::thread thread_;     // started with the first work
+
+  bool defers_logs_ = false;
+  LogSwitch log_switch_;  // last, because closing a log uses the other fields
 };
 
 }  // namespace stator::storage

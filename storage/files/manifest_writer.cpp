@@ -25,7 +25,8 @@ class ManifestWriter final : public leveldb::WritableFile {
   leveldb::Status Flush() override { return leveldb::Status::OK(); }
 
   leveldb::Status Sync() override {
-    leveldb::Status status = write_edits();
+    leveldb::Status status = env_.finish_log_switch();  // an edit must not name a log that does not exist
+    if (status.ok()) status = write_edits();
     if (status.ok()) status = file_->Sync();
     if (folded_bytes_ == 0) folded_bytes_ = bytes_;  // LevelDB begins with the state of the whole database.
     const bool is_due = status.ok() && is_manifest_worth_folding(bytes_, folded_bytes_) && !files_.is_staging();

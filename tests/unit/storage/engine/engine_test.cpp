@@ -59,7 +59,7 @@ TEST_F(EngineTest, NeverWritesAgainAfterAFailedSync) {
 
 TEST_F(EngineTest, NeverWritesAgainAfterASyncOfTheRotationFailed) {
   // Unsynced writes make no sync until the log rotates: the first is the directory's, for the new log; the
-  // second is the old log's, in its destructor, whose failure LevelDB does not see.
+  // second is the old log's, when it is closed, whose failure LevelDB does not see.
   EngineOptions options = items_engine_options();
   options.write_buffer_bytes = 64 * 1024;
   options.background = DatabaseEnv::Background::kManual;  // so that no table is synced meanwhile
@@ -76,12 +76,12 @@ TEST_F(EngineTest, NeverWritesAgainAfterASyncOfTheRotationFailed) {
       }
       return outcome;
     };
-    files_.plan({.fail_sync_at = behind == 0 ? 1 : rotation + 1});
+    files_.plan({.fail_sync_at = behind == 0 ? 1 : rotation});
     const Result<void> outcome = write_until_failure();
     ASSERT_FALSE(outcome.ok());
     const bool directory = outcome.error().what.find("sync /db") != std::string::npos;
     EXPECT_EQ(behind == 0, directory) << outcome.error().what;
-    if (behind == 0) rotation = files_.operations();
+    if (behind == 0) rotation = files_.operations();  // the last was the sync of the old log
     EXPECT_CODE(ErrorCode::kHandleFailed, put("a", "1", false));
     files_.plan({});
   }

@@ -48,13 +48,12 @@ class LevelDbAssumptions : public testing::Test, private DatabaseHooks {
   std::unique_ptr<Engine> engine_;
 
  private:
-  std::unique_ptr<leveldb::WritableFile> log_created(const std::string& /*name*/,
-                                                     std::unique_ptr<leveldb::WritableFile> log) override {
+  void log_begun(const std::string& /*name*/) override {
     const os::MutexLock lock(mutex_);
     ++logs_;
     changed_.notify_all();
-    return log;
   }
+  std::unique_ptr<leveldb::WritableFile> log_created(std::unique_ptr<leveldb::WritableFile> log) override { return log; }
   void log_removed(const std::string& /*name*/) override {
     const os::MutexLock lock(mutex_);
     --logs_;
