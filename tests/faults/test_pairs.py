@@ -228,7 +228,10 @@ def sicken(partial):
     """The leader hands over and is named, and no other node finds fault with itself."""
 
     def fault(run):
-        cluster, victim = run.cluster, run.leader()
+        cluster = run.cluster
+        # After slow links, the same symptom on the next leader would pass for load (docs/internals/health.md).
+        wait_until(lambda: all(one["kind"] != "link_slow" for node in cluster.numbers for one in cluster.problems(node)), "quick links")
+        victim = run.leader()
 
         def findings_of_others():
             return {number: findings(cluster, number) for number in cluster.numbers if number != victim}
