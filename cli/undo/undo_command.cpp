@@ -94,6 +94,10 @@ class Undo {
                 archive::text_of(from).c_str(), archive::text_of(command_.to).c_str());
     UndoPlan plan(scope, client_, **scratch, shown_max);
     if (auto read = plan.read(*store_, *snapshot, from); !read) return model::Failure(read.error());
+    if (const auto unknown = plan.unknown_attributes(); !unknown.empty()) {
+      return model::Failure("no item of the period has the attribute '" + unknown.front() +
+                            "', so nothing was changed; give each top-level attribute with an --attribute of its own");
+    }
     print_undo_counts(plan.counts(), shown_max);
     if (plan.counts().writes() == 0) {
       std::puts("nothing to write");

@@ -81,6 +81,12 @@ CopyResult<> UndoPlan::for_each_write(const std::function<CopyResult<>(std::stri
   return done || !visited ? visited : model::Failure(done.error().text());
 }
 
+void UndoPlan::note_attributes(const ItemVersion& item) {
+  if (!item) return;
+  if (!unknown_attributes_) unknown_attributes_ = scope_.attributes;
+  std::erase_if(*unknown_attributes_, [&](const std::string& name) { return item->find(name) != nullptr; });
+}
+
 archive::Result<void> UndoPlan::replay(const Entry& entry, const WriteVisitor& visit) {
   for (uint64_t number = 0; number < entry.earlier_writes; ++number) {
     const auto write = archive::read_earlier_write(scratch_, entry.item_key, number);
@@ -97,8 +103,10 @@ archive::Result<void> UndoPlan::add(const archive::ItemChange& change) {
   if (!before || !after) return archive::Failure((before ? after : before).error());
   Entry entry{std::string(change.item_key), std::move(*before), std::move(*after), change.written, change.earlier_writes};
   entry.period = {entry.before, entry.before};
+  note_attributes(entry.before);
   bool has_expired = false;
   const auto replayed = replay(entry, [&](model::Stamp stamp, const ItemVersion& item) {
+    note_attributes(item);
     has_expired = add_period_change(entry.period, scope_.table.time_to_live, stamp, item);
     return archive::Result<void>();
   });

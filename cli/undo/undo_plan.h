@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,8 @@ class UndoPlan {
   CopyResult<> for_each_write(const std::function<CopyResult<>(std::string_view stored)>& visit) const;
 
   const Counts& counts() const { return counts_; }
+  // Those of the scope that no item of the period has, which are probably misspelt. Empty if the period has no items.
+  std::vector<std::string> unknown_attributes() const { return unknown_attributes_.value_or(std::vector<std::string>()); }
   SplitWrites& splits() { return splits_; }
 
  private:
@@ -58,6 +61,7 @@ class UndoPlan {
   };
   using WriteVisitor = std::function<archive::Result<void>(model::Stamp stamp, const ItemVersion& item)>;
 
+  void note_attributes(const ItemVersion& item);
   archive::Result<void> replay(const Entry& entry, const WriteVisitor& visit);
   archive::Result<void> add(const archive::ItemChange& change);
   archive::Result<void> judge_waiting();
@@ -71,6 +75,7 @@ class UndoPlan {
   archive::LineChecker items_;
   SplitWrites splits_;
   Counts counts_;
+  std::optional<std::vector<std::string>> unknown_attributes_;
   std::vector<Entry> waiting_;  // for their current items, which are read in batches
   std::vector<std::string> waiting_keys_;
   size_t waiting_bytes_ = 0;

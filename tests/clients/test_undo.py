@@ -96,6 +96,7 @@ def test_prices_go_back_and_the_stock_does_not(own_server, tmp_path):
     assert re.search(r"conflict \{'pk': 'fixed'\}.*\n    price: 11 -> 10\n", shown)
     assert "3 items left out" in shown and "transaction" not in shown
     assert "only part of 1 transaction" in shop.undo(period, "--attribute", "stock", "--dry-run").stdout
+    assert "the attribute 'price,stock'" in shop.undo(period, "--attribute", "price", "--attribute", "price,stock", "--yes", code=1).stderr
     with shop.ask(period) as declined:
         declined.communicate("no\n")
     assert declined.returncode == 1 and shop.items() == damaged
