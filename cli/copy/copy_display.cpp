@@ -2,6 +2,7 @@
 #include "cli/copy/copy_display.h"
 
 #include <cstdio>
+#include <utility>
 
 #include "api/imports/problem.h"
 #include "cli/server_names.h"
@@ -17,17 +18,21 @@ bool CopyDisplay::write(const std::string& lines) {
   return std::fputs(lines.c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
 }
 
-std::atomic<uint64_t>& CopyDisplay::begin_bar(const std::string& table, uint64_t done, uint64_t total) {
+std::atomic<uint64_t>& CopyDisplay::begin_bar(const std::string& table, uint64_t done, uint64_t total,
+                                              std::function<std::string()> suffix) {
   const os::MutexLock lock(mutex_);
   bar_.emplace(total);
   table_ = printable(table);
+  suffix_ = std::move(suffix);
   done_ = done;
   return done_;
 }
 
 void CopyDisplay::draw_bar() {
   const os::MutexLock lock(mutex_);
-  if (bar_) bar_->show(table_, done_, [this] { return imports::counted(done_, "item", "items"); });
+  if (!bar_) return;
+  bar_->show(table_, done_,
+             [this, &suffix = suffix_] { return imports::counted(done_, "item", "items") + (suffix ? suffix() : ""); });
 }
 
 void CopyDisplay::end_bar() {

@@ -1,15 +1,14 @@
-// One thread reads a page, saves its keys and has them written, in turns. The main thread draws the progress and takes signals.
+// The main thread reads a page, saves its keys and has them written, in turns.
 #include "cli/sql/bulk_statement.h"
 
 #include <atomic>
 #include <chrono>
-#include <csignal>
 #include <cstdio>
-#include <future>
 
 #include "api/imports/problem.h"
 #include "api/partiql/hints.h"
 #include "cli/client/sql_output.h"
+#include "cli/copy/copy_watcher.h"
 #include "cli/data/page_items.h"
 #include "cli/data/progress_bar.h"
 #include "cli/data/table_command.h"
@@ -17,7 +16,6 @@
 #include "client/pager.h"
 #include "client/table_description.h"
 #include "model/text.h"
-#include "server/serve/stop_signals.h"
 
 namespace stator::cli {
 namespace {
@@ -37,13 +35,6 @@ void print_bulk_hint(const std::string& statement, const char* error_type, const
   const std::string hint =
       partiql::statement_hint(statement, error_type, "", {[&](const std::string&) { return keys; }, nullptr});
   if (!hint.empty()) std::fprintf(stderr, "hint: %s\n", printable(hint).c_str());
-}
-
-uint64_t described_item_count(const TableDescription& description) {
-  api::json::Parser parser;
-  const auto body = parser.parse(description.json);
-  const auto table = body ? api::json::member(*body, "Table") : std::nullopt;
-  return table ? api::json::number_field(*table, "ItemCount").value_or(0) : 0;
 }
 
 class BulkRun {
@@ -70,30 +61,23 @@ class BulkRun {
                          state_.path());
     }
     if (progress_.read != 0) print_error("sql: resuming from " + state_.path());
-    work_and_watch(plan_.scans ? described_item_count(table) : 0);
+    work_and_watch(plan_.scans ? table.item_count : 0);
     return command_.dry_run ? end_dry_run() : end();
   }
 
  private:
   void work_and_watch(uint64_t total) {
-    using namespace std::chrono_literals;
-    const uint64_t changed_before = progress_.changed;
-    read_ = progress_.read;
-    ProgressBar bar(total);
-    auto working = std::async(std::launch::async, [this] {
-      if (const auto done = work(); !done) cancellation_.cancel(done.error());
-    });
-    while (working.wait_for(50ms) != std::future_status::ready) {
-      if (server::server_stop_signal_came(0ms)) cancellation_.cancel("");
-      bar.show(printable(plan_.table), read_, [&] {
-        const std::string changed = ", " + imports::counted(changed_before + writer_.changed(), verb(), verb());
-        return imports::counted(read_, "item", "items") + " read" + (command_.dry_run ? "" : changed);
-      });
-    }
-    bar.end();
+    CopyDisplay display;
+    const auto changes = [this, before = progress_.changed] {
+      return command_.dry_run ? " read" : " read, " + imports::counted(before + writer_.changed(), verb(), verb());
+    };
+    std::atomic<uint64_t>& read = display.begin_bar(plan_.table, progress_.read, total, changes);
+    const CopyWatcher watcher(cancellation_, display);
+    if (const auto done = work(read); !done) cancellation_.cancel(done.error());
+    display.end_bar();
   }
 
-  BulkResult<> work() {
+  BulkResult<> work(std::atomic<uint64_t>& shown_reads) {
     using Clock = std::chrono::steady_clock;
     Clock::time_point next_save;  // of pages in which nothing matches
     while (!cancellation_.token().stop_requested()) {
@@ -107,6 +91,7 @@ class BulkRun {
       progress_.finished = progress_.reads_done >= plan_.reads.size();
       if (progress_.finished) break;
       if (auto read = read_page(); !read) return read;
+      shown_reads = progress_.read;
     }
     return {};
   }
@@ -123,7 +108,7 @@ class BulkRun {
       if (key && !command_.dry_run) progress_.keys.push_back(std::move(*key));
     }
     progress_.outcomes.assign(progress_.keys.size(), std::to_underlying(BulkOutcome::kWaiting));
-    read_ = progress_.read += items->size();
+    progress_.read += items->size();
     progress_.after = pager.position();
     if (pager.done()) ++progress_.reads_done;
     return {};
@@ -190,8 +175,7 @@ class BulkRun {
   const SqlCommand& command_;
   const BulkPlan& plan_;
   BulkState state_;
-  BulkProgress& progress_ = state_.progress();  // belongs to the working thread while that runs
-  std::atomic<uint64_t> read_ = 0;              // a copy for the main thread
+  BulkProgress& progress_ = state_.progress();
   CopyCancellation cancellation_;
   ServiceClient reader_;
   BulkWriter writer_;
@@ -212,8 +196,7 @@ int run_bulk_statement(const SqlCommand& command, const Server& server) {
   if (table->keys.empty()) return print_error("sql: the server's description of the table cannot be read");
   const auto plan = plan_bulk_statement(*statement, table->keys);
   if (!plan) return print_error("sql: " + plan.error());
-  const sigset_t signals = server::server_stop_signals();
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  CopyWatcher::block_signals();
   return BulkRun(command, server, *plan).run(*table);
 }
 
