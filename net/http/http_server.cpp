@@ -272,6 +272,7 @@ uint16_t HttpServer::port() const { return impl_->port(); }
 void HttpServer::stop(std::chrono::milliseconds drain) { impl_->stop(drain); }
 void HttpServer::adopt(int descriptor) { impl_->adopt(descriptor); }
 
+void HttpServer::post(std::function<void()> work) { impl_->post(std::move(work)); }
 void HttpServer::submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done) {
   impl_->submit(std::move(request), std::move(done));
 }

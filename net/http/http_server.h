@@ -108,6 +108,8 @@ class HttpServer {
   // Serves a TCP connection that another process accepted, and owns its descriptor. Any thread; before stop().
   void adopt(int descriptor);
 
+  // Runs it on the first io thread, soon. Any thread; before stop().
+  void post(std::function<void()> work);
   // Serves a request that came by another way than a connection. `done` runs on an io thread, or is dropped if the server stops.
   // Any thread; before stop().
   void submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done);

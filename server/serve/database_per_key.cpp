@@ -10,7 +10,6 @@
 #include "model/text.h"
 #include "monitoring/log.h"
 #include "net/admin/admin_token.h"
-#include "net/gateway/dispatcher.h"
 #include "net/gateway/request_id.h"
 #include "net/http/admin_hint.h"
 #include "net/http/query_string.h"
@@ -89,10 +88,6 @@ class DatabaseRouter final : public net::HttpHandler {
     is_closed_ = true;
     return pool_.close();
   }
-
-  void thread_started(size_t /*worker*/, const net::PostToThread& post) override { started_.set_value(post); }
-  // Runs `work` on the port's only io thread, unless that has ended. Any thread.
-  void post(std::function<void()> work) const { post_.get()(std::move(work)); }
 
   void handle(net::Exchange exchange) override {
     try {
@@ -188,8 +183,6 @@ class DatabaseRouter final : public net::HttpHandler {
     }
   }
 
-  std::promise<net::PostToThread> started_;
-  const std::shared_future<net::PostToThread> post_ = started_.get_future();
   DatabasePool& pool_;
   const std::string instance_;
   const net::PageRules pages_;
@@ -198,7 +191,8 @@ class DatabaseRouter final : public net::HttpHandler {
 
 // Lets the admin port, which opens first, pass requests to the router.
 struct RouterAccess {
-  std::atomic<bool> ready{false};  // `router` may be used while it is true
+  std::atomic<bool> ready{false};  // the other fields may be used while it is true
+  net::HttpServer* port = nullptr;
   DatabaseRouter* router = nullptr;
 };
 
@@ -219,7 +213,7 @@ net::AdminRoutes per_key_admin_routes(const std::string& instance, const RouterA
         return exchange.respond(net::admin_error(400, "This is the admin port: send requests of the API to the endpoint"));
       if (!exchange.request().header(kDatabaseKeyHeader)) return exchange.respond(net::admin_error(409, name_the_database(path)));
       if (!access.ready) return exchange.respond(net::admin_error(503, "The server is starting or stopping"));
-      access.router->post([router = access.router, moved = std::make_shared<net::Exchange>(std::move(exchange))] {
+      access.port->post([router = access.router, moved = std::make_shared<net::Exchange>(std::move(exchange))] {
         router->handle(std::move(*moved));
       });
     };
@@ -234,11 +228,11 @@ net::AdminRoutes per_key_admin_routes(const std::string& instance, const RouterA
 }
 
 // The relays need the io thread until they have stopped.
-void close_databases(DatabaseRouter& router) {
+void close_databases(net::HttpServer& port, DatabaseRouter& router) {
   for (bool closed = false; !closed; std::this_thread::sleep_for(kDatabasePoll)) {
     const auto result = std::make_shared<std::promise<bool>>();
     std::future<bool> outcome = result->get_future();
-    router.post([result, &router] { result->set_value(router.close()); });
+    port.post([result, &router] { result->set_value(router.close()); });
     closed = outcome.get();
   }
 }
@@ -275,6 +269,7 @@ int serve_database_per_key(ServeConfig config, std::string_view version, std::st
   DatabaseRouter router(pool, instance, {.origins = config.cors_origins, .console = {.own_names = (*admin)->own_names()}});
   const auto port = start_api_port(config, plan, router, nullptr, nullptr);
   if (!port) return print_error(port.error());
+  access.port = port->get();
   access.router = &router;
   access.ready = true;
   publish_ports(config, (*port)->port(), **admin, instance);
@@ -283,7 +278,7 @@ int serve_database_per_key(ServeConfig config, std::string_view version, std::st
   print_banner(config, false, version, (*port)->port(), admin_port);
   wait_for_server_stop([] {});
   access.ready = false;
-  close_databases(router);
+  close_databases(**port, router);
   (*admin)->stop();  // before the port that it posts to
   return 0;
 }
