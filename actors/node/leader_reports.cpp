@@ -70,14 +70,14 @@ void LeaderReports::receive(model::NodeId from, const cluster::Report& report) {
     if (report.complete) view_.peers.record_report(from, report, steady_millis());
     newly_reached = !before->reaches(view_.self()) && view_.peers.of(from)->reaches(view_.self());
   }
-  std::vector<model::PartitionId> changed = view_.leaders.report(from, report);
+  const std::vector<model::PartitionId> changed = view_.leaders.report(from, report);
   if (newly_reached) send_all(from);  // the peer ignored what came before its own connections were up
   // The metadata actor needs consumption, which only complete reports have, and partitions that have split.
   const auto has_split = [](const cluster::Report::Leadership& leadership) { return leadership.range_epoch > 1; };
   if (view_.metadata.is_serving() && (report.complete || std::ranges::any_of(report.partitions, has_split)))
     metadata_.report(from, report);
   if (changed.empty()) return;
-  router_.leaders_changed(std::move(changed));
+  router_.leaders_changed(changed);
   health_.check_serving();
 }
 
