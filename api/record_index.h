@@ -24,7 +24,7 @@ bool is_in_subset(const model::Table& table, TableSubset subset);
 
 // Documents are in order of name unless another order is given. Transfers are exports, imports and bulk puts.
 enum class DocumentIndex : uint8_t {
-  kOpen,       // backups, transfers and restore grants that may still cause work, and those that cannot be read
+  kOpen,       // backups, recoveries, transfers and restore grants that may still cause work, and those that cannot be read
   kCreating,   // unfinished backups, by the uuid of their table
   kListed,     // backups by backup_listing(), exports by the table's uuid, imports by its name; all transfers by ""
   kAutomatic,  // last backups of deleted tables, in any state
