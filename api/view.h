@@ -19,6 +19,10 @@
 #include "model/table.h"
 #include "model/vector_query.h"
 
+namespace stator::model {
+class MasterKeys;
+}
+
 namespace stator::api {
 
 // An item as it is stored now.
@@ -89,6 +93,8 @@ class TableView {
   virtual uint64_t stream_retention_micros() const { return model::kStreamRetentionMicros; }
   // Whether a change of time to live has to wait after the previous one, as in DynamoDB.
   virtual bool spaces_ttl_changes() const { return true; }
+  // For the secrets that an operation stores. Null if the node has none.
+  virtual const model::MasterKeys* master_keys() const { return nullptr; }
   // In order of name, beginning with the first above `after` (empty: from the first), until `visit` returns
   // false.
   virtual void list(std::string_view after, const std::function<bool(const model::Table&)>& visit) const = 0;

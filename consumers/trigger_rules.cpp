@@ -73,7 +73,6 @@ model::Result<GroupOptions, std::string> group_of(const api::Trigger& trigger) {
   group.created_micros = trigger.created_micros;
   group.from_snapshot = trigger.from_snapshot;
   ConsumerOptions& options = group.consumer;
-  if (trigger.headers) options.recipient.headers.assign(trigger.headers->begin(), trigger.headers->end());
   options.recipient.command = trigger.command;
   options.recipient.timeout = std::chrono::seconds(trigger.timeout_s);
   if (trigger.command.empty()) {

@@ -178,8 +178,14 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
     }
     const api::Trigger& trigger = *stored;
     auto group = group_of(trigger);
-    const auto why = group.ok() ? refusal(services_.rules, *group) : std::optional(group.error());
-    const std::string name = group_name(trigger) + "/" + document;  // an update replaces the member, and keeps the group
+    auto why = group.ok() ? refusal(services_.rules, *group) : std::optional(group.error());
+    if (!why && !trigger.header_names.empty()) {
+      const auto headers = services_.headers(trigger);
+      if (headers) group->consumer.recipient.headers.assign(headers->begin(), headers->end());
+      if (!headers) why = "its headers cannot be opened: " + headers.error();
+    }
+    // An update replaces the member, and keeps the group. So does a reload of the master key that ends a refusal.
+    const std::string name = group_name(trigger) + (why ? "/refused/" : "/") + document;
     if (why) refusals_.insert("trigger " + trigger.name + " does not run here: " + *why);
     if (!group.ok()) continue;
     group->consumer.recipient.environment = services_.rules.environment;

@@ -48,6 +48,8 @@ class TriggerRunner {
     std::function<uint64_t()> node_id;                            // 0: it has none yet
     IdleMembers* idle_members = nullptr;
     std::shared_ptr<os::FairBudget> memory = nullptr;  // null: no bound
+    // Opens the headers of a trigger that has some.
+    std::function<model::Result<api::TriggerHeaders, std::string>(const api::Trigger&)> headers = {};
   };
   explicit TriggerRunner(Services services);
   ~TriggerRunner();

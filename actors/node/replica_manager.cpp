@@ -250,6 +250,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   placement.partitions_per_table = options_.partitions_per_table;
   placement.spaces_ttl_changes = options_.spaces_ttl_changes;
   placement.in_memory = options_.in_memory;
+  placement.master_keys = options_.master_keys;
   placement.stream_retention_micros = options_.stream_retention_micros;
   if (!view_.alone()) {
     placement.live = [&view = view_](model::NodeId node) {

@@ -1,6 +1,7 @@
 // Connects a TriggerRunner to its node.
 #include "actors/streams/trigger_supervisor.h"
 
+#include "api/internal/trigger_headers.h"
 #include "consumers/group_table.h"
 
 namespace stator::actors {
@@ -32,6 +33,12 @@ consumers::TriggerRunner::Services trigger_services(NodeContext& context, monito
       .node_id = std::move(node_id),
       .idle_members = idle_members,
       .memory = options.memory,
+      .headers =
+          [&context, keys = options.master_keys](const api::Trigger& trigger) {
+            const auto state = context.state();
+            const std::string* document = state ? state->documents.find(api::trigger_headers_id(trigger.name)) : nullptr;
+            return api::open_trigger_headers(trigger, document, keys.get());
+          },
   };
 }
 

@@ -76,6 +76,7 @@ void trigger_fields(json::Fields& field, Trigger& trigger) {
   field("Paused", trigger.paused, json::kOmitEmpty);
   field("Headers", trigger.headers, json::kOmitEmpty);
   field("HeaderNames", trigger.header_names, json::kOmitEmpty);
+  field.as<int64_t>("HeadersMicroseconds", trigger.headers_micros, json::kOmitEmpty);
 }
 
 }  // namespace
@@ -93,8 +94,7 @@ std::string trigger_json(const Trigger& trigger) { return json::encode(trigger, 
 
 std::string shown_trigger(Trigger trigger) {
   trigger.requester.clear();
-  for (const auto& [name, value] : trigger.headers.value_or(TriggerHeaders())) trigger.header_names.push_back(name);
-  trigger.headers.reset();
+  trigger.headers_micros = 0;
   return trigger_json(trigger);
 }
 

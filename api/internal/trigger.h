@@ -33,9 +33,10 @@ struct Trigger {
   std::string adoption = {};    // only in ListTriggers: kAdoptionRequired, kAdoptionAdvised or empty (adoption.h)
   bool from_snapshot = false;   // it begins with the table's items (consumers/snapshot_reader.h)
   bool paused = false;          // only PauseTrigger and ResumeTrigger change it
-  // For the webhook. The values are secrets, so responses have only `header_names`.
+  // For the webhook. The values are secrets, so only requests have them (trigger_headers.h).
   std::optional<TriggerHeaders> headers = std::nullopt;
   std::vector<std::string> header_names = {};
+  uint64_t headers_micros = 0;  // when they were given, so that new values change the stored trigger too
 
   bool operator==(const Trigger&) const = default;
 };
@@ -49,7 +50,7 @@ extern const Shape kTriggerShape;  // of a CreateTrigger
 // Requires a body that fits the shape, or trigger_json()'s.
 Trigger read_trigger(const json::Value& body);
 std::string trigger_json(const Trigger& trigger);
-// The trigger without its requester and the values of its headers.
+// A stored trigger as clients see it.
 std::string shown_trigger(Trigger trigger);
 
 }  // namespace stator::api

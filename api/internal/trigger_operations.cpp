@@ -58,7 +58,7 @@ Result<void> check_trigger_format(const Effects& effects, uint32_t active_versio
   if (active_version >= kTriggerControlFormatVersion) return {};
   for (const model::DocumentChange& change : effects.documents) {
     const auto trigger = change.id.kind == model::DocumentKind::kTrigger ? change.value.and_then(decode_trigger) : std::nullopt;
-    if (trigger && (trigger->from_snapshot || trigger->paused || trigger->headers))
+    if (trigger && (trigger->from_snapshot || trigger->paused || !trigger->header_names.empty()))
       return validation_error(
           "Snapshots, headers and pauses of triggers need a finalized upgrade: run `stator cluster finalize-version`");
   }
@@ -74,6 +74,7 @@ Result<std::shared_ptr<Request>> read_create_trigger(const json::Value& body) {
   request->trigger.adoption.clear();
   request->trigger.paused = false;
   request->trigger.header_names.clear();
+  request->trigger.headers_micros = 0;
   request->table_name = request->trigger.table;
   if (request->trigger.webhook.empty() == request->trigger.command.empty())
     return validation_error("A trigger has either a Webhook or a Command");
@@ -82,6 +83,28 @@ Result<std::shared_ptr<Request>> read_create_trigger(const json::Value& body) {
     if (const auto error = trigger_headers_error(*headers)) return validation_error("Headers: " + *error);
   }
   return std::shared_ptr<Request>(std::move(request));
+}
+
+void erase_headers(const TableView& tables, const std::string& name, Effects& effects) {
+  if (const model::DocumentId id = trigger_headers_id(name); tables.document(id) != nullptr)
+    effects.documents.push_back({id, std::nullopt});
+}
+
+// The values of the headers go into a document of their own.
+Evaluation store_trigger(const TableView& tables, Trigger trigger, model::Stamp stamp) {
+  Effects effects;
+  if (trigger.headers && !trigger.headers->empty()) {
+    if (tables.master_keys() == nullptr)
+      return validation_error("Headers are encrypted with the master key, and this cluster has none: set --master-key").error;
+    effects.documents.push_back({trigger_headers_id(trigger.name), seal_trigger_headers(trigger, *tables.master_keys())});
+    for (const auto& [name, value] : *trigger.headers) trigger.header_names.push_back(name);
+    trigger.headers_micros = stamp.micros;
+  }
+  trigger.headers.reset();
+  if (trigger.header_names.empty()) erase_headers(tables, trigger.name, effects);
+  effects.answer = StaticAnswer{shown_trigger(trigger)};
+  effects.documents.push_back({document_of(trigger), trigger_json(trigger)});
+  return effects;
 }
 
 Evaluation evaluate_create_trigger(const TableView& tables, const Request& request, model::Stamp stamp) {
@@ -103,16 +126,11 @@ Evaluation evaluate_create_trigger(const TableView& tables, const Request& reque
   const model::Stamp stream = table->client_stream()->created;
   trigger.created_micros = stamp >= stream ? stamp.micros : stream.micros + stamp.micros % 1'000;
   trigger.region = request.region == RequestContext().region ? std::string() : request.region;
-  if (trigger.headers == TriggerHeaders()) trigger.headers.reset();
   if (trigger.start_ms < 0 || trigger.from_snapshot) trigger.start_ms = static_cast<int64_t>(stamp.micros / 1'000);
-  Effects effects;
-  std::string value = trigger_json(trigger);
-  effects.answer = StaticAnswer{shown_trigger(trigger)};
-  effects.documents.push_back({document_of(trigger), std::move(value)});
-  return effects;
+  return store_trigger(tables, std::move(trigger), stamp);
 }
 
-Evaluation evaluate_update_trigger(const TableView& tables, const Request& request, model::Stamp) {
+Evaluation evaluate_update_trigger(const TableView& tables, const Request& request, model::Stamp stamp) {
   Trigger trigger = trigger_of(request);
   if (tables.find(trigger.table) != nullptr) {  // a trigger outlives its table
     const auto usable = find_usable_table(tables, request, TableUse::kItems, table_not_found(trigger.table));
@@ -129,14 +147,13 @@ Evaluation evaluate_update_trigger(const TableView& tables, const Request& reque
   trigger.from_snapshot = stored->from_snapshot;
   trigger.paused = stored->paused;
   // Otherwise whoever may update the trigger could read the secrets, by having them sent elsewhere.
-  if (!trigger.headers && trigger.webhook == stored->webhook) trigger.headers = stored->headers;
-  if (trigger.headers == TriggerHeaders()) trigger.headers.reset();
+  if (!trigger.headers && trigger.webhook == stored->webhook) {
+    trigger.header_names = stored->header_names;
+    trigger.headers_micros = stored->headers_micros;
+  }
   // An update by --init has no requester, and must not free an address that a user chose from the check of that user's rights.
   if (trigger.requester.empty()) trigger.requester = stored->requester;
-  Effects effects;
-  effects.answer = StaticAnswer{shown_trigger(trigger)};
-  effects.documents.push_back({document_of(trigger), trigger_json(trigger)});
-  return effects;
+  return store_trigger(tables, std::move(trigger), stamp);
 }
 
 Result<std::shared_ptr<Request>> read_trigger_name(const json::Value& body) {
@@ -151,6 +168,7 @@ Evaluation evaluate_delete_trigger(const TableView& tables, const Request& reque
   Effects effects;
   effects.answer = StaticAnswer{"{}"};
   effects.documents.push_back({id, std::nullopt});
+  erase_headers(tables, id.name, effects);
   return effects;
 }
 

@@ -160,7 +160,8 @@ std::vector<Command> MetadataMachine::row_load_failed(const std::string&, uint64
 api::Evaluation MetadataMachine::evaluate(const Command& command, model::Stamp stamp) {
   const auto& metadata = std::get<action::Metadata>(command.action);
   if (const auto* request = std::get_if<api::RequestPtr>(&metadata.request)) {
-    const StateView view(newest(), counts_, placement_.stream_retention_micros, placement_.spaces_ttl_changes);
+    const StateView view(newest(), counts_, placement_.stream_retention_micros, placement_.spaces_ttl_changes,
+                         placement_.master_keys.get());
     api::Evaluation evaluation = table_operation(**request).evaluate(view, **request, stamp);
     if (const auto* effects = std::get_if<api::Effects>(&evaluation)) {
       if (auto allowed = check_effects(newest(), *effects); !allowed.ok()) return std::move(allowed.error());

@@ -13,6 +13,7 @@
 #include "cluster/metadata/placement.h"
 #include "cluster/log/state_machine.h"
 #include "model/limits.h"
+#include "model/master_key.h"
 #include "model/table.h"
 
 namespace stator::cluster {
@@ -30,6 +31,7 @@ struct Placement {
   std::function<void(const ClusterState&, bool with_groups, Sight&)> observe = {};
   bool spaces_ttl_changes = true;  // see api::TableView
   bool in_memory = false;          // there is no data folder to encrypt
+  std::shared_ptr<const model::MasterKeys> master_keys = nullptr;  // see api::TableView
 };
 
 // What a partition's leader reported last: given by the carrier, read by DescribeTable, not replicated. Zeros

@@ -11,15 +11,17 @@ namespace stator::cluster {
 class StateView final : public api::TableView {
  public:
   StateView(const ClusterState& state, const PartitionCounts& counts, uint64_t stream_retention_micros,
-            bool spaces_ttl_changes = true)
+            bool spaces_ttl_changes = true, const model::MasterKeys* master_keys = nullptr)
       : state_(state),
         counts_(counts),
         stream_retention_micros_(stream_retention_micros),
-        spaces_ttl_changes_(spaces_ttl_changes) {}
+        spaces_ttl_changes_(spaces_ttl_changes),
+        master_keys_(master_keys) {}
   // For those who read no counts: they are zeros.
   explicit StateView(const ClusterState& state) : StateView(state, no_counts(), model::kStreamRetentionMicros) {}
   uint64_t stream_retention_micros() const override { return stream_retention_micros_; }
   bool spaces_ttl_changes() const override { return spaces_ttl_changes_; }
+  const model::MasterKeys* master_keys() const override { return master_keys_; }
   const model::Table* find(std::string_view name) const override { return state_.find(name); }
   model::TableCounts counts(const model::Table& table) const override {
     model::TableCounts sum;
@@ -70,6 +72,7 @@ class StateView final : public api::TableView {
   const PartitionCounts& counts_;
   const uint64_t stream_retention_micros_;
   const bool spaces_ttl_changes_;
+  const model::MasterKeys* const master_keys_;
 };
 
 }  // namespace stator::cluster

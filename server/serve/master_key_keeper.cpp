@@ -30,6 +30,12 @@ bool has_any_master_key(const model::MasterKeys& keys, const std::vector<std::st
   return std::ranges::any_of(ids, [&](const std::string& id) { return keys.has(id); });
 }
 
+const char* kind_of_secret(std::string_view name) {
+  if (name == access::kSessionsKey) return "temporary keys";
+  if (name == access::kAdminTokensKey) return "tokens";
+  return access::is_key_of_user(name) ? "access keys" : "headers of triggers";
+}
+
 // Returns no source if the keys cannot change: they come from a variable or a pipe, or exist only in memory.
 KeySource reloadable_key_source(const ServeConfig& config) {
   using Kind = KeySource::Kind;
@@ -117,10 +123,8 @@ std::map<std::string, std::string> MasterKeyKeeper::stored_secrets() const {
 }
 
 void MasterKeyKeeper::add_secrets(SealedThings& things) const {
-  for (const auto& [name, sealed] : stored_secrets()) {
-    const char* what = access::is_key_of_user(name) ? "access keys" : name == access::kSessionsKey ? "temporary keys" : "tokens";
-    things.push_back({what, {model::MasterKeys::id_of(sealed)}});
-  }
+  for (const auto& [name, sealed] : stored_secrets())
+    things.push_back({kind_of_secret(name), {model::MasterKeys::id_of(sealed)}});
 }
 
 void MasterKeyKeeper::add_data_folder(SealedThings& things) const {

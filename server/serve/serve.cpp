@@ -310,7 +310,7 @@ class ServerProcess {
     }
     options.encrypted = encryption_ && encryption_->encrypts();
     if (options.encrypted) health_.check_master_key_place(keys_.get());
-    options.master_keys = keys_;
+    options.master_keys = options.triggers.master_keys = keys_;
     return {};
   }
 

@@ -1,5 +1,6 @@
 """A master key can be replaced and retired while the nodes run, and no step out of order makes anything unreadable."""
 
+import contextlib
 import json
 import signal
 import types
@@ -8,7 +9,9 @@ from botocore.exceptions import ClientError
 from harness import commands, raw_http, tables
 from harness.access import Access, audit_events
 from harness.encryption import MASTER_KEY, put_key_inside
+from harness.stream_writers import BOTH
 from harness.waiting import wait_until
+from harness.webhook import Webhook
 
 OLD, NEW = "11" * 32, "22" * 32
 SECURED = ["--auth", "on", "--encrypt-data", "on"]
@@ -102,6 +105,36 @@ def test_a_restart_without_a_needed_key_is_reported(own_server, tmp_path):
     assert "unused" not in access.run("master-key", "status", "--check")
     assert all(is_accepted(access, key) for key in keys) and not says("/problems", b"cannot open")
     assert commands.run("backup", "verify", archive, "--master-key", source).returncode == 0
+
+
+def test_the_headers_of_a_trigger_follow_the_key(own_server, tmp_path):
+    source = tmp_path / "key"
+    write_keys(source, OLD)
+    server = own_server(data_dir=tmp_path / "data", args=[f"--master-key={source}"], watched=False)
+    access, table = Access(server), tables.create(server.client(), StreamSpecification=BOTH)
+    with contextlib.closing(Webhook()) as hook:
+        created = commands.run("trigger", "create", table, "--webhook", hook.url, "--header", "A: secret", "--endpoint", server.endpoint)
+        assert created.returncode == 0, created.stdout
+        assert "headers of triggers" in status(access) and "trigger" not in access.run("key", "list")
+        assert server.stop() == 0
+
+        write_keys(source, NEW)
+        server.start()
+        server.client().put_item(TableName=table, Item={"pk": {"S": "a"}})
+        wait_until(lambda: "its headers cannot be opened" in server.log_path.read_text(), "the trigger is refused")
+        assert not hook.headers
+        write_keys(source, NEW, OLD)
+        wait_for_status(access, "unused")
+        wait_until(lambda: hook.headers, "the trigger runs again")
+        assert server.stop() == 0
+
+        write_keys(source, NEW)
+        server.start()
+        server.client().put_item(TableName=table, Item={"pk": {"S": "b"}})
+        wait_until(lambda: "b" in hook.names(), "the trigger runs without the old key")
+        assert {headers["A"] for headers in hook.headers} == {"secret"}
+    assert commands.run("trigger", "delete", table, "--endpoint", server.endpoint).returncode == 0
+    assert "headers of triggers" not in status(access)
 
 
 def access_to(cluster, number):

@@ -103,4 +103,5 @@ def test_a_header_reaches_only_its_webhook(own_server, tmp_path, webhook):
     with tarfile.open(tmp_path / "report.tar.gz") as files:
         assert not [file.name for file in files if file.isfile() and b"s3cr3t" in files.extractfile(file).read()]
     assert "s3cr3t" not in server.log_path.read_text()
+    assert not [path for path in (tmp_path / "data").rglob("*") if path.is_file() and b"s3cr3t" in path.read_bytes()]
     assert "HeaderNames" not in stator(server, "trigger", "update", "t", "--no-header", "-o", "json")

@@ -2,7 +2,8 @@
 // (model/document.h). Plain values; pure.
 //
 //   kUser            alice                       kGroup   dev            kRole   app
-//   kAccessKey       AKIA...; "sessions": the key that session tokens are made with; "admin-tokens": those of the admin port
+//   kAccessKey       AKIA...; "sessions": the key that session tokens are made with; "admin-tokens": those of the admin port;
+//                    trigger/NAME: the headers of a trigger
 //   kPolicy          user/alice/orders           a policy "orders" of the user; likewise group/dev/..., role/app/...
 //   kResourcePolicy  table/orders                and table/orders/stream/LABEL
 //   kEncryptionKey   the key's id, a UUID
@@ -20,9 +21,12 @@ inline constexpr std::string_view kAccount = "000000000000";
 inline constexpr std::string_view kRootUser = "root";  // the account's own: it has no record, and needs no policy
 inline constexpr std::string_view kSessionsKey = "sessions";
 inline constexpr std::string_view kAdminTokensKey = "admin-tokens";  // from log format 14 on (server/serve/port_guard.h)
+inline constexpr std::string_view kTriggerKeyPrefix = "trigger/";    // likewise (api/internal/trigger_headers.h)
 
 // Whether a document of kind kAccessKey is a user's key, and not a secret of the cluster itself.
-inline bool is_key_of_user(std::string_view name) { return name != kSessionsKey && name != kAdminTokensKey; }
+inline bool is_key_of_user(std::string_view name) {
+  return name != kSessionsKey && name != kAdminTokensKey && !name.starts_with(kTriggerKeyPrefix);
+}
 
 struct UserRecord {
   std::string id;       // "AIDA..."

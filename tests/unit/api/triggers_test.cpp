@@ -1,6 +1,7 @@
 // Goal: triggers are records of group 0: one of a name, of a table that has a stream, and no more of them than the nodes can run.
 #include <gtest/gtest.h>
 
+#include "api/internal/trigger_headers.h"
 #include "api/internal/trigger_operations.h"
 #include "api/registry/internal_operations.h"
 #include "tests/unit/api/harness.h"
@@ -100,6 +101,23 @@ TEST_F(Triggers, AnUpdateKeepsTheStartTheRegionAndTheLastRequester) {
   call("UpdateTrigger", R"({"TriggerName":"t","TableName":"Music","Webhook":"http://127.0.0.1:9001/"})");
   stored.webhook = "http://127.0.0.1:9001/";
   EXPECT_EQ(server_.tables.documents[id], trigger_json(stored));
+}
+
+TEST_F(Triggers, HeadersNeedAMasterKey) {
+  EXPECT_EQ(call("CreateTrigger", R"({"TriggerName":"t","TableName":"Music","Webhook":"http://localhost/","Headers":{"A":"b"}})"),
+            "Headers are encrypted with the master key, and this cluster has none: set --master-key");
+}
+
+TEST_F(Triggers, HeadersOpenOnlyForTheirTriggerAndWebhook) {
+  const auto keys = model::MasterKeys::of_bytes(std::string(model::MasterKeys::kKeyBytes, 'k'));
+  Trigger trigger{"t", "Music", "http://localhost/a"};
+  trigger.headers = TriggerHeaders{{"A", "secret"}};
+  const std::string document = seal_trigger_headers(trigger, keys);
+  EXPECT_EQ(*open_trigger_headers(trigger, &document, &keys), *trigger.headers);
+  EXPECT_FALSE(open_trigger_headers({"t", "Music", "http://localhost/b"}, &document, &keys).ok());
+  EXPECT_FALSE(open_trigger_headers({"other", "Music", "http://localhost/a"}, &document, &keys).ok());
+  EXPECT_FALSE(open_trigger_headers(trigger, &document, nullptr).ok());
+  EXPECT_FALSE(open_trigger_headers(trigger, nullptr, &keys).ok());
 }
 
 TEST_F(Triggers, WhatCannotRunIsRefused) {
