@@ -2,6 +2,7 @@
 #include "storage/files/env_waiting.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -23,6 +24,16 @@ constexpr std::chrono::seconds kDrawingTime{5};  // after the last draw
 // A start rewrites only the open segment of the Raft log, so each segment takes the place of the one before.
 std::string counted_name_of_log(const std::string& name) {
   return is_segment(std::string_view(name).substr(name.rfind('/') + 1)) ? directory_of(name) : name;
+}
+
+// Then the reserve cannot help, and its refills would keep a failed write trying for ever. Subvolumes have their own device
+// numbers but share their space, so the other disk has to have room too.
+bool is_apart_from_reserve(const std::string& name, const std::string& data_folder, const StartReserve& reserve) {
+  constexpr uint64_t kRoomBytes = uint64_t{16} << 20U;
+  struct stat own{};
+  struct stat folder{};
+  return ::stat(directory_of(name).c_str(), &own) == 0 && ::stat(data_folder.c_str(), &folder) == 0 &&
+         own.st_dev != folder.st_dev && reserve.disk_free_bytes() >= kRoomBytes;
 }
 
 }  // namespace
@@ -132,7 +143,7 @@ bool WaitingDisk::finds_room(const std::string& name) {
   // The node has to notice the full disk and stop taking writes, or those would use up the reserve.
   if (waits_ && Clock::now() >= draws_freely_until_.load()) pause(500ms);
   draws_freely_until_ = Clock::now() + kDrawingTime;
-  if (reserve_.draw()) return true;
+  if (!is_apart_from_reserve(name, prefix_, reserve_) && reserve_.draw()) return true;
   errno = error;
   if (!waits_ || !within_folder(name).starts_with(kStoresFolder)) return false;
   pause(1s);
