@@ -41,14 +41,16 @@ void SplitCoordinator::check_partitions(const JobStep& step) const {
   const ClusterView::StatePtr state = view_.state();
   for (const auto& port : led) {
     if (state) forget_outdated_split_point(*state, *port);
-    uint64_t bytes_max = view_.config.split_policy.bytes;
-    if (state && cluster::outgrows_vector_memory(*state, port->partition(), port->items(), view_.config.vector_memory_bytes))
-      bytes_max = std::min<uint64_t>(bytes_max, 1);  // it is too large already, unless splits by size are off
-    if (!port->split_wish().look(steady_micros(), bytes_max, port->bytes())) continue;
+    const auto bytes_max = [state, id = port->partition(), bytes = view_.config.split_policy.bytes,
+                            memory = view_.config.vector_memory_bytes](uint64_t items) {
+      // Then it is too large already, unless splits by size are off.
+      return state && cluster::outgrows_vector_memory(*state, id, items, memory) ? std::min<uint64_t>(bytes, 1) : bytes;
+    };
+    if (!port->split_wish().look(steady_micros(), bytes_max(port->items()), port->bytes())) continue;
     const bool accepted = readers_.try_submit([port, state, bytes_max, &items = items_] {
       // While a split is being applied, the port still has the size of both halves.
-      if (const auto stored = items.partition_state(port->partition()); stored.ok() && stored->applied.bytes < bytes_max)
-        return port->split_wish().forget();
+      const auto stored = items.partition_state(port->partition());
+      if (stored.ok() && stored->applied.bytes < bytes_max(stored->applied.items)) return port->split_wish().forget();
       auto [point, whole_collection] = find_split_point(items, state.get(), port->partition());
       if (point.at.empty()) spdlog::warn("{}", point.text);
       port->split_wish().found(std::move(point.at), std::move(whole_collection));
