@@ -94,6 +94,8 @@ std::string trigger_json(const Trigger& trigger) { return json::encode(trigger, 
 
 std::string shown_trigger(Trigger trigger) {
   trigger.requester.clear();
+  for (const auto& [name, value] : trigger.headers.value_or(TriggerHeaders())) trigger.header_names.push_back(name);
+  trigger.headers.reset();
   trigger.headers_micros = 0;
   return trigger_json(trigger);
 }

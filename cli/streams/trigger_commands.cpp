@@ -72,6 +72,8 @@ int show_status(const Server& server, ServiceClient& client, const TriggerComman
       if (one.from_snapshot) health.snapshot.emplace();
     }
     health.paused = one.paused;
+    if (!one.header_names.empty() && health.members == 0 && !one.paused && health.problem.empty())
+      health.problem = "no node runs it; `stator master-key status` shows whether the key of its headers is missing";
     if (one.adoption == api::kAdoptionRequired) health.unreadable = adoption_text(one);
     if (one.adoption == api::kAdoptionAdvised) print_error("warning: " + adoption_text(one));
     // An earlier version may have accepted what this one refuses.

@@ -154,6 +154,11 @@ model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const 
     if (!done && keeps_settings) target.observer.warn(trigger.table, "the trigger may need adoption: " + done.error().message);
     if (keeps_settings) continue;
     if (!done) return trigger_failure(trigger, done.error().message);
+    if (!is_new && !stored->header_names.empty() && trigger.webhook != stored->webhook) {
+      target.observer.warn(
+          trigger.table,
+          "the trigger " + trigger.name + " has lost its headers with its old URL; give them again with `stator trigger update`");
+    }
     if (const auto error = consumers::ignored_limit_error(trigger, *done)) return trigger_failure(trigger, *error);
     if (const auto warning = is_new ? consumers::await_trigger_start(api, *done, target.stop) : std::nullopt)
       target.observer.warn(trigger.table, *warning);

@@ -310,7 +310,7 @@ class ServerProcess {
     }
     options.encrypted = encryption_ && encryption_->encrypts();
     if (options.encrypted) health_.check_master_key_place(keys_.get());
-    options.master_keys = options.triggers.master_keys = keys_;
+    options.master_keys = keys_;
     return {};
   }
 
@@ -360,7 +360,7 @@ class ServerProcess {
     const consumers::TriggerRules rules{config_.trigger_exec, config_.trigger_hosts,
                                         environment_without_secrets(config_.security, keys_.get())};
     options.triggers = {rules, find_kinesis_service(config_.kinesis_endpoint, environment_variable), &guard_,
-                        options.memory->background};
+                        options.memory->background, keys_};
     auto node = actors::Node::start(options, metrics_);
     if (!node && encryption_) encryption_->undo_if_unused();
     if (!node) return model::Failure(node.error());
