@@ -50,7 +50,8 @@ void follow(ReplicaDriver& driver, Step& step, uint64_t now) {
 std::unique_ptr<Role> become_follower(PartitionActor& self) {
   auto follower = std::make_unique<Follower>(self.driver());
   self.become([&self, &role = *follower](message::Drain) {
-    self.take_turn([&](ReplicaInput& input, uint64_t now) { dispatch_input<FollowerTakes>(role, self.driver(), input, now); });
+    return self.take_turn(
+        [&](ReplicaInput& input, uint64_t now) { dispatch_input<FollowerTakes>(role, self.driver(), input, now); });
   });
   return follower;
 }

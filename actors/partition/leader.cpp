@@ -132,7 +132,7 @@ class Leader final : public Role {
 std::unique_ptr<Role> become_leader(PartitionActor& self, raft::Term term) {
   auto leader = std::make_unique<Leader>(self.driver(), term);
   self.become([&self, &role = *leader](message::Drain) {
-    self.take_turn([&](ReplicaInput& input, uint64_t now) { role.take(input, now); });
+    return self.take_turn([&](ReplicaInput& input, uint64_t now) { role.take(input, now); });
   });
   return leader;
 }

@@ -14,8 +14,8 @@ PartitionActor::behavior_type PartitionActor::make_behavior() {
   return behavior_type::make_empty_behavior();  // keeps the follower's
 }
 
-void PartitionActor::take_turn(const ReplicaDriver::InputHandler& handle) {
-  turns_.take(*this, [&](bool may_be_long) { return driver_->drain(handle, may_be_long); });
+NoResponse PartitionActor::take_turn(const ReplicaDriver::InputHandler& handle) {
+  return turns_.take(*this, [&](bool may_be_long) { return driver_->drain(handle, may_be_long); });
 }
 
 void spawn_partition_actor(const std::shared_ptr<TurnQueue>& workers, std::unique_ptr<ReplicaDriver> driver) {

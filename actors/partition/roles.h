@@ -23,7 +23,7 @@ class PartitionActor final : public PartitionProtocol::base {
 
   ReplicaDriver& driver() { return *driver_; }
   // Handles a Drain. `handle(input, now)` gets each input of the batch. The role changes only after the last of them.
-  void take_turn(const ReplicaDriver::InputHandler& handle);
+  NoResponse take_turn(const ReplicaDriver::InputHandler& handle);
 
  protected:
   behavior_type make_behavior() override;

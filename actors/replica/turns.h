@@ -31,23 +31,28 @@ class DrainWaker final : public Waker {
   const std::shared_ptr<TurnQueue> workers_;
 };
 
+// What a handler of Drain returns. For void, CAF would make a response and a promise in each turn, and drop them.
+using NoResponse = caf::delegated<void>;
+
 // Part of an actor's state.
 class Turns {
  public:
   // Handles a Drain. `turn(may_be_long)` returns false if it has left its input alone because that may take long. A worker then
   // takes the turn, outside any pass.
   template <class Turn>
-  void take(caf::scheduled_actor& self, const Turn& turn) {
+  NoResponse take(caf::scheduled_actor& self, const Turn& turn) {
     TurnPass* const pass = TurnPass::current();
+    const int64_t begin = steady_millis();
     if (pass == nullptr) {
       const os::RunningJob running(actor_workers());
       net::LinkBurst responses;
       const net::LinkBurst::Use use(responses);
-      measure(turn, /*may_be_long=*/true);
-    } else if (steady_millis() < long_until_ms_ || !measure(turn, /*may_be_long=*/false)) {
+      measure(turn, begin, /*may_be_long=*/true);
+    } else if (begin < long_until_ms_ || !measure(turn, begin, /*may_be_long=*/false)) {
       pass->leave_to_worker();
       self.eq_impl(caf::make_message_id(), nullptr, pass, message::Drain{});
     }
+    return {};
   }
 
  private:
@@ -58,8 +63,7 @@ class Turns {
 
   // A turn also seems long when its thread was preempted. The processor time tells them apart, but costs a system call.
   template <class Turn>
-  bool measure(const Turn& turn, bool may_be_long) {
-    const int64_t begin = steady_millis();
+  bool measure(const Turn& turn, int64_t begin, bool may_be_long) {
     const bool measures = begin < measured_until_ms_;
     const JobDuration used_before = measures ? thread_cpu_time() : JobDuration{};
     const bool taken = turn(may_be_long);

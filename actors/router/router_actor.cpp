@@ -51,7 +51,7 @@ class RouterActors::Actor final : public RouterProtocol::base {
     end_process_on_exception(*this);
     return {
         [this](message::Drain) {
-          turns_.take(*this, [this](bool /*may_be_long*/) {
+          return turns_.take(*this, [this](bool /*may_be_long*/) {
             drain();
             return true;
           });
