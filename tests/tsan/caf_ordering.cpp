@@ -1,5 +1,5 @@
 // Tells ThreadSanitizer that sending a message happens before handling it, constructing an actor before running it, and each
-// step of an actor before its next one, which another worker may run.
+// step of an actor before its next one, which another worker may run, and before its destruction.
 // Debian's CAF is not instrumented, so its lock-free queues are invisible. These definitions take the place of some of its
 // functions in a sanitized program, and call them.
 #include <dlfcn.h>
@@ -10,6 +10,7 @@
 #define STATOR_CAF_REACTIVATE "_ZN3caf15scheduled_actor10reactivateERNS_15mailbox_elementE"
 #define STATOR_CAF_LAUNCH "_ZN3caf15scheduled_actor6launchEPNS_14execution_unitEbb"
 #define STATOR_CAF_ACTIVATE "_ZN3caf15scheduled_actor8activateEPNS_14execution_unitE"
+#define STATOR_CAF_ON_DESTROY "_ZN3caf11local_actor10on_destroyEv"
 
 // scheduled_actor::launch(execution_unit*, bool, bool) and scheduled_actor::activate(execution_unit*)
 void caf_launch(void* actor, void* unit, bool lazy, bool hide) asm(STATOR_CAF_LAUNCH);
@@ -46,4 +47,13 @@ int caf_reactivate(void* actor, void* element) {
   const int result = original(actor, element);
   __tsan_release(actor);
   return result;
+}
+
+// local_actor::on_destroy(), which the thread that drops the last handle calls before the destructor
+void caf_on_destroy(void* actor) asm(STATOR_CAF_ON_DESTROY);
+
+void caf_on_destroy(void* actor) {
+  static const auto original = reinterpret_cast<decltype(&caf_on_destroy)>(dlsym(RTLD_NEXT, STATOR_CAF_ON_DESTROY));
+  __tsan_acquire(actor);
+  original(actor);
 }
