@@ -31,8 +31,8 @@ std::atomic<uint64_t>& CopyDisplay::begin_bar(const std::string& table, uint64_t
 void CopyDisplay::draw_bar() {
   const os::MutexLock lock(mutex_);
   if (!bar_) return;
-  bar_->show(table_, done_,
-             [this, &suffix = suffix_] { return imports::counted(done_, "item", "items") + (suffix ? suffix() : ""); });
+  const std::string suffix = suffix_ ? suffix_() : "";
+  bar_->show(table_, done_, [&] { return imports::counted(done_, "item", "items") + suffix; });
 }
 
 void CopyDisplay::end_bar() {

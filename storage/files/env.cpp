@@ -414,7 +414,8 @@ leveldb::Status DatabaseEnv::create_file(const std::string& name, std::unique_pt
   if (!status.ok()) return status;
   file.reset(wrapped);
   if (hooks_ != nullptr && is_log(name)) file = hooks_->log_created(std::move(file));
-  if (is_manifest(std::string_view(name).substr(name.rfind('/') + 1))) file = new_manifest_writer(*this, files_, name, std::move(file));
+  if (is_manifest(std::string_view(name).substr(name.rfind('/') + 1)))
+    file = new_manifest_writer(*this, files_, name, std::move(file));
   return status;
 }
 
