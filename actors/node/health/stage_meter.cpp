@@ -36,10 +36,12 @@ void StageMeter::Probe::time(const std::function<storage::Result<void>()>& step,
   if (!std::exchange(failed, !outcome.ok()) && failed) spdlog::warn("{}", outcome.error().text());
 }
 
-// Clients wait for the log, so a probe counts only until the log syncs again.
+// Clients wait for the log, so a probe counts only until the log syncs again. A sync that has just begun must not hide a probe that
+// has been waiting for longer.
 storage::SyncTimes StageMeter::log_times() const {
   const storage::SyncTimes log = storage_.committer->sync_times(), probes = *syncs_.times.get();
-  return log.active_since(probes.began) ? log : probes;
+  const bool log_is_newer = probes.running ? log.ended >= probes.began : log.active_since(probes.began);
+  return log_is_newer ? log : probes;
 }
 
 model::PerStage<cluster::StageSample> StageMeter::sample() const {
