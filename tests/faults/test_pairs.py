@@ -234,7 +234,8 @@ def sicken(partial):
         victim = run.leader()
 
         def findings_of_others():
-            return {number: findings(cluster, number) for number in cluster.numbers if number != victim}
+            """The last victim judges its disk by seconds that have passed, so it may report its own fault only after the repair."""
+            return {number: findings(cluster, number) for number in cluster.numbers if number not in (victim, run.last_sick)}
 
         def begin(_):
             partial.begin(cluster, victim)
@@ -245,6 +246,7 @@ def sicken(partial):
         before = findings_of_others()
         run.hold(victim, begin, lambda _: partial.end(cluster, victim), seconds=0.5)
         assert findings_of_others() == before
+        run.last_sick = victim
 
     return fault
 
@@ -262,7 +264,7 @@ class Run:
     def __init__(self, request, seed, is_long, say):
         self.request, self.seed, self.is_long, self.say = request, seed, is_long, say
         self.draw, self.counts, self.turns = random.Random(seed), collections.Counter(), itertools.count()
-        self.cluster = self.workload = self.fault = self.victim = None
+        self.cluster = self.workload = self.fault = self.victim = self.last_sick = None
 
     def start_cluster(self, faults, partition_count, options):
         """Uses the launcher, unless the options or the faults need more than it offers."""

@@ -5,6 +5,7 @@ import random
 
 import pytest
 from harness import commands, tables
+from harness.encryption import MASTER_KEY
 from harness.nodes import Nodes, Place
 from harness.owned import ended_after
 from harness.previous_release import previous_release
@@ -97,7 +98,8 @@ def test_a_copy_is_exact_after_splits_and_kills_on_a_secured_cluster(request, tm
 @pytest.mark.timeout(1800)
 def test_they_are_refused_until_an_upgrade_is_finalized(request, tmp_path, copy):
     with ended_after(request) as made:
-        made.append(nodes := Nodes([Place(tmp_path / f"node-{number}") for number in (1, 2, 3)], binary=previous_release()))
+        places = [Place(tmp_path / f"node-{number}", args=MASTER_KEY) for number in (1, 2, 3)]
+        made.append(nodes := Nodes(places, binary=previous_release()))
         nodes.start()
 
         def stator(*words):
@@ -116,8 +118,7 @@ def test_they_are_refused_until_an_upgrade_is_finalized(request, tmp_path, copy)
             nodes.terminate(number)
             nodes.restart(number)
             nodes.wait_until_whole()
-        assert all("finalize-version" in stator(*words) for words in new[::2])
-        assert "set --master-key" in stator(*new[1])
+        assert all("finalize-version" in stator(*words) for words in new)
         finalize = ["cluster", "finalize-version", "--peers", ",".join(place.link_address for place in nodes.places)]
         wait_until(lambda: commands.run(*finalize).returncode == 0, "the upgrade is finalized", interval=0.3)
         assert "created" in stator(*new[0])

@@ -33,10 +33,7 @@ class SharedItems final : public Workload {
     last_written_ = call.writes.back().item;
     const uint64_t called = histories_.moment();
     WriteResponse response = write_with_retries([this] { return cluster_.any(); }, call, timeout, kAttempts);
-    // Only the leader that has throttled a retry refuses the earlier attempts, and leaders change all the time here
-    // (docs/concepts/guarantees.md). ScriptedClaims checks it under one leader.
-    if (response.text == "ProvisionedThroughputExceededException after an attempt of unknown outcome")
-      std::ranges::replace(response.claims, Claim::kRefused, Claim::kUnknown);
+    doubt_throttled_retry(call, response);
     histories_.add_write(call, response, called);
     const auto has = [&response](Claim claim) { return std::ranges::count(response.claims, claim) != 0; };
     if (has(Claim::kMade)) ++probes_["write of kind " + std::to_string(static_cast<int>(call.kind))];
@@ -73,6 +70,17 @@ class SharedItems final : public Workload {
 
   static std::string table(uint32_t number) { return "Shared" + std::to_string(number); }
   ItemName new_item(uint32_t of_table) { return {table(of_table), "i" + std::to_string(++last_number_)}; }
+
+  // Only the leader that has throttled a retry refuses the earlier attempts, and leaders change all the time here
+  // (docs/concepts/guarantees.md). ScriptedClaims checks it under one leader. A batch reports throttled writes with status 200.
+  static void doubt_throttled_retry(const WriteCall& call, WriteResponse& response) {
+    const bool is_whole = response.text == "ProvisionedThroughputExceededException after an attempt of unknown outcome";
+    const bool is_partial = response.text == "200 after an attempt of unknown outcome";
+    for (size_t i = 0; i < call.writes.size(); ++i) {
+      const bool is_throttled = is_whole || (is_partial && call.writes[i].item.table == table(kThrottledTable));
+      if (is_throttled && response.claims[i] == Claim::kRefused) response.claims[i] = Claim::kUnknown;
+    }
+  }
 
   const ItemName& shared_item(uint32_t slot) {
     ItemName& item = slots_.at(slot % kSlots);
