@@ -7,6 +7,7 @@ from comparison import (
     application,
     beyond_memory,
     cluster,
+    cpu_time,
     docs,
     fill,
     large,
@@ -26,6 +27,7 @@ MEASURE = {
     "large": large.measure,
     "application": application.measure,
     "patterns": patterns.measure,
+    "cpu_time": cpu_time.measure,
     "scale": scale.measure,
     "beyond_memory": beyond_memory.measure,
 }

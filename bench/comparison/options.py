@@ -11,7 +11,7 @@ from comparison import peers, results, shared, work
 BUILT = shared.ROOT / "build/release/stator"  # made where it is missing
 # By part: the servers that can take part, and those that do unless --only names others.
 ORDERS = {"large": ["stator", "dynamodb-local", "dynoxide", "etcd"], "application": ["stator", "dynamodb-local", "dynoxide"]}
-ORDERS |= {"patterns": ORDERS["application"], "beyond_memory": ORDERS["large"]}
+ORDERS |= {"patterns": ORDERS["application"], "cpu_time": ORDERS["application"], "beyond_memory": ORDERS["large"]}
 POSSIBLE = ORDERS | {"fill": [name for name in peers.NAMES if name != "redis"], "cluster": ["stator", "etcd"]}
 USUAL = POSSIBLE | {"rates": ["stator", "dynalite", "dynamodb-local", "dynoxide", "etcd"], "fill": ["stator", "etcd"]}
 USUAL["beyond_memory"] = USUAL["fill"]
@@ -91,6 +91,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
         "large": "puts, gets and a start after a kill, with a table of --items items of 1 KB [500000]",
         "application": "puts to a table with two global indexes, a stream, recovery and a trigger, on three processes",
         "patterns": "a job queue, a leaderboard and five more access patterns, as their history grows; 4 minutes",
+        "cpu_time": "the CPU time of all kinds of requests, small and large, on disk and in memory; 5 minutes",
         "scale": "Stator alone, with more items, tables, partitions and threads",
         "beyond_memory": "a table that grows to --items items [10000000] under a memory limit, beside etcd and RocksDB's db_bench; needs root",
         "redraw": "measure nothing; write the docs from bench/results",
@@ -111,9 +112,11 @@ def parser_of_compare() -> argparse.ArgumentParser:
     extent.add_argument("--full", action="store_true", help="all peers and sizes, with 32 and 128 connections: 40 minutes; --scale: smaller steps too")
     extent.add_argument("--quick", action="store_true", help="all work and peers in 2 rounds of 1 s, on 2000 items of 1 KB: under 5 minutes")
     add_common(parser)
-    orders = parser.add_argument_group("with --large, --application, --patterns or --beyond-memory")
+    orders = parser.add_argument_group("with --large, --application, --patterns, --cpu-time or --beyond-memory")
     orders.add_argument("--baseline", type=lambda text: pathlib.Path(text).resolve(), metavar="PATH", help="another build, instead of the peers")
     orders.add_argument("--keep", type=lambda text: pathlib.Path(text).resolve(), metavar="FOLDER", help="keeps what --large loads for later runs")
+    cpu_time = parser.add_argument_group("with --cpu-time")
+    cpu_time.add_argument("--shapes", default="", metavar="REGEX", help="only the requests whose titles match, such as PartiQL")
     scale = parser.add_argument_group("with --scale")
     scale.add_argument("--items-max", type=at_least(1), default=10_000_000, metavar="N", help="[10000000, which take about 1 GB of disk]")
     scale.add_argument("--tables-max", type=at_least(1), default=10_000, metavar="N", help="[10000]")
@@ -147,7 +150,7 @@ def why_refused(options: argparse.Namespace) -> str | None:
     if not options.binary.exists() and options.binary != BUILT.resolve():
         return f"there is no {options.binary}"
     if options.baseline and (options.part not in ORDERS or options.write_docs):
-        return "--baseline needs --large, --application, --patterns or --beyond-memory, and is not published"
+        return "--baseline needs --large, --application, --patterns, --cpu-time or --beyond-memory, and is not published"
     if options.baseline and not options.baseline.exists():
         return f"there is no {options.baseline}"
     if options.keep and options.part != "large":

@@ -13,6 +13,7 @@ from comparison import (
     cluster,
     cluster_size,
     contention_report,
+    cpu_time,
     docs,
     failover_report,
     fill,
@@ -36,7 +37,7 @@ from comparison.statistic import middle
 
 PERFORMANCE, BENCHMARKS = "docs/reference/performance.md", "docs/internals/benchmarks.md"
 # The parts that users need to choose or size Stator. The others are on the page of benchmarks.
-FOR_USERS = ("rates", "cluster", "failover", "beyond_memory")
+FOR_USERS = ("rates", "cpu_time", "cluster", "failover", "beyond_memory")
 # By part: the name of its section in its page, and what writes the section.
 SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "rates": ("bench/compare", rates.text),
@@ -44,6 +45,7 @@ SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "large": ("bench/compare, large", large.text),
     "application": ("bench/compare, application", application.text),
     "patterns": ("bench/compare, patterns", patterns.text),
+    "cpu_time": ("bench/compare, cpu-time", cpu_time.text),
     "scale": ("bench/compare, scale", scale.text),
     "beyond_memory": ("bench/compare, beyond-memory", beyond_memory.text),
     "cluster": ("bench/compare, cluster", cluster.text),
@@ -66,7 +68,7 @@ def check(part: str, raw: Raw) -> None:
         reasons = [results.fill_too_short(len(run["rates"]) * run["interval"], run["interval"]) for run in raw["servers"].values()]
     elif part == "background":
         reasons = [background_report.too_short(raw)]
-    elif part in ("round_trips", "contention", "failover"):  # Their scripts have a fixed duration.
+    elif part in ("round_trips", "contention", "failover", "cpu_time"):  # Their scripts have a fixed duration.
         reasons = []
     else:
         reasons = [results.too_short(raw["rounds"], raw["seconds"])]

@@ -20,6 +20,7 @@ from comparison import (
     cluster,
     cluster_size,
     data,
+    cpu_time,
     docs,
     fill,
     in_turns,
@@ -331,6 +332,16 @@ def test_a_pattern_shows_its_lead_and_the_growth_of_its_cost():
     ours = {"plain": run(lambda steps: steps), "global": run(lambda steps: steps**2)}
     runs = {"stator": ours, "slow": {"plain": {"jobs": {"rate": 10}}}, "fast": {"plain": {"jobs": {"rate": 80}}}}
     assert patterns.row_of(runs, "jobs")[1:] == ["100", "10.0", "80.0", "1.25", "1.00", "15.0"]
+
+
+def test_the_smallest_leads_in_cpu_time_come_first():
+    def one(title, **costs):
+        return {"title": title, "storage": "on disk", "costs": {name.replace("_", "-"): cost for name, cost in costs.items()}}
+
+    raw = {"work": [one("Ahead", stator=10, dynoxide=80, dynamodb_local=40), one("Behind", stator=20, dynoxide=10), one("Alone", stator=5)]}
+    text = cpu_time.text(raw)
+    assert "Of 2 measurements, the median lead is 2.2, and Stator loses 1." in text
+    assert text.endswith("| Behind, on disk | 20.0 | 10.0 (Dynoxide) | 0.50 |\n| Ahead, on disk | 10.0 | 40.0 (DynamoDB Local) | 4.00 |")
 
 
 def test_saved_results_read_back():
