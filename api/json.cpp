@@ -35,6 +35,20 @@ constexpr std::array<int8_t, 256> make_base64_values() {
 }
 constexpr std::array<int8_t, 256> kBase64Values = make_base64_values();
 
+// The blocks have a fixed size and the test has no branch or table, so that compilers use vector instructions.
+bool are_base64_digits(std::string_view text) {
+  constexpr size_t kBlock = 64;
+  const auto is_digit = [](char c) {
+    const auto is_within = [](int byte, char first, uint8_t count) { return static_cast<uint8_t>(byte - first) < count; };
+    return static_cast<uint8_t>(is_within(c | 0x20, 'a', 26) | is_within(c, '/', 11) | (c == '+'));
+  };
+  uint8_t all = 1;
+  for (; text.size() >= kBlock; text.remove_prefix(kBlock)) {
+    for (size_t i = 0; i < kBlock; ++i) all &= is_digit(text[i]);
+  }
+  return all != 0 && std::ranges::all_of(text, is_digit);
+}
+
 size_t base64_padding(std::string_view text) { return text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0; }
 
 // In any case. Measured: "yes" is taken and "dog" is not (scylladb issue 9432); the others are in dynalite's notes.
@@ -276,9 +290,7 @@ bool is_base64(std::string_view text) {
   if (text.empty()) return true;
   const size_t padding = base64_padding(text);
   const std::string_view digits = text.substr(0, text.size() - padding);
-  int all = 0;  // negative once one is: no branch for each character
-  for (const char digit : digits) all |= kBase64Values[static_cast<uint8_t>(digit)];
-  if (all < 0) return false;
+  if (!are_base64_digits(digits)) return false;
   // Bits that the padding cuts off must be zero, so that a byte string has one text.
   const int cut_off = (1 << (2 * padding)) - 1;
   return (kBase64Values[static_cast<uint8_t>(digits.back())] & cut_off) == 0;

@@ -35,19 +35,29 @@ bool any_byte_set(auto block) {
   return (halves[0] | halves[1]) != 0;
 }
 
+size_t first_byte_set(auto block) {
+  static_assert(std::endian::native == std::endian::little);
+  return static_cast<size_t>(std::countr_zero(std::bit_cast<unsigned __int128>(block))) / 8;
+}
+
 // How many bytes at the front need no escape.
 size_t unescaped_length(std::string_view text) {
   constexpr size_t kBlock = sizeof(ByteBlock);
   size_t at = 0;
+  if (text.size() >= kBlock) {  // Escapes come close together, as in JSON within a string.
+    at = first_byte_set(escapes_in_block(text.data()));
+    if (at < kBlock) return at;
+  }
   for (; at + 4 * kBlock <= text.size(); at += 4 * kBlock) {
     const char* run = text.data() + at;
     if (any_byte_set(escapes_in_block(run, 0) | escapes_in_block(run, 1) | escapes_in_block(run, 2) | escapes_in_block(run, 3)))
       break;
   }
-  while (at + kBlock <= text.size() && !any_byte_set(escapes_in_block(text.data() + at))) at += kBlock;
+  for (; at + kBlock <= text.size(); at += kBlock) {
+    if (const auto escapes = escapes_in_block(text.data() + at); any_byte_set(escapes)) return at + first_byte_set(escapes);
+  }
   // The rest is tested with a block that overlaps the previous one.
-  if (at > 0 && at + kBlock > text.size() && !any_byte_set(escapes_in_block(text.data() + text.size() - kBlock)))
-    return text.size();
+  if (at > 0) return text.size() - kBlock + first_byte_set(escapes_in_block(text.data() + text.size() - kBlock));
   while (at < text.size() && must_escape(static_cast<uint8_t>(text[at])) == 0) ++at;
   return at;
 }

@@ -8,7 +8,6 @@
 
 #include "model/attribute_value.h"
 #include "model/text.h"
-#include "model/text_search.h"
 
 namespace stator::net {
 namespace {
@@ -31,16 +30,37 @@ constexpr std::array<uint8_t, 256> make_kinds() {
 }
 constexpr std::array<uint8_t, 256> kKindOf = make_kinds();
 
-// Like model::find_text(), but several times as fast where the first character is rare, as a capital is in a list of numbers.
-size_t find_rare_text(std::string_view body, std::string_view text) {
+// The first place whose `width` bytes begin with `first` and pass both tests, or npos. `first` is usually rare, as a capital is
+// in a list of numbers. Where it is not, as in base64, `may_match` rules out whole blocks. It has no branch, so that compilers
+// use vector instructions.
+size_t find_place(std::string_view body, char first, size_t width, auto may_match, auto matches) {
   constexpr int kProbesMax = 16;
+  constexpr size_t kBlock = 64;
+  const std::string_view places = body.substr(0, body.size() - std::min(body.size(), width - 1));
   size_t at = 0;
   for (int probe = 0; probe < kProbesMax; ++probe, ++at) {
-    at = body.find(text.front(), at);
-    if (at == std::string_view::npos || body.substr(at).starts_with(text)) return at;
+    at = places.find(first, at);
+    if (at == std::string_view::npos || matches(body.substr(at, width))) return at;
   }
-  const size_t rest = model::find_text(body.substr(at), text);
-  return rest == std::string_view::npos ? rest : at + rest;
+  while (at < places.size()) {
+    uint8_t any = 0;
+    for (; at + kBlock <= places.size(); at += kBlock) {
+      for (size_t i = 0; i < kBlock; ++i) any |= static_cast<uint8_t>((places[at + i] == first) & may_match(&places[at + i]));
+      if (any != 0) break;
+    }
+    for (const size_t end = std::min(at + kBlock, places.size()); at < end; ++at) {
+      if (places[at] == first && matches(body.substr(at, width))) return at;
+    }
+  }
+  return std::string_view::npos;
+}
+
+size_t find_rare_text(std::string_view body, std::string_view text) {
+  const size_t last = text.size() - 1;
+  const auto may_match = [last, one = text[last - 1], other = text[last]](const char* at) {
+    return (at[last - 1] == one) & (at[last] == other);
+  };
+  return find_place(body, text.front(), text.size(), may_match, [text](std::string_view place) { return place == text; });
 }
 
 // What the syntax trees take of the strings whose member's name ends with `name_end`. Most operands and steps of a path come
@@ -99,13 +119,13 @@ uint64_t legacy_bytes(std::string_view body, std::string_view name_end, uint64_t
 
 // Whether a letter is written as an escape, which hides a member's name from the searches above. No SDK does that.
 bool has_escaped_letter(std::string_view body) {
-  constexpr std::string_view kEscape = "\\u00";
-  for (size_t at = 0; (at = find_rare_text(body, kEscape)) != std::string_view::npos;) {
-    body.remove_prefix(at + kEscape.size());
-    const unsigned code = model::leading_number<unsigned>(body.substr(0, 2), 16).value_or(0);
-    if ((code | 0x20U) >= 'a' && (code | 0x20U) <= 'z') return true;
-  }
-  return false;
+  const auto may_match = [](const char* at) { return (at[3] == '0') & ((at[4] | 3) == '7'); };
+  const auto matches = [](std::string_view escape) {
+    if (!escape.starts_with("\\u00")) return false;
+    const unsigned code = model::leading_number<unsigned>(escape.substr(4), 16).value_or(0);
+    return (code | 0x20U) >= 'a' && (code | 0x20U) <= 'z';
+  };
+  return find_place(body, '\\', 6, may_match, matches) != std::string_view::npos;
 }
 
 uint64_t syntax_bytes(std::string_view body) {

@@ -53,12 +53,13 @@ TEST(JsonWriter, EscapesWhatMustBeAndNothingElse) {
 // The writer looks at sixteen bytes at once: each position of each kind of character has to be found.
 TEST(JsonWriter, FindsEscapesAtEveryPosition) {
   for (int c = 0; c < 256; ++c) {
-    for (size_t position = 0; position < 40; ++position) {
-      std::string text(40, 'x');
+    for (size_t position = 0; position < 170; ++position) {
+      std::string text(170, 'x');
       text[position] = static_cast<char>(c);
       const std::string out = as_json(text);
       const bool escaped = c < 0x20 || c == '"' || c == '\\';
-      EXPECT_EQ(out.size() > 42, escaped) << c << " at " << position;
+      EXPECT_EQ(out.size() > 172, escaped) << c << " at " << position;
+      EXPECT_EQ(out.find('\\'), escaped ? position + 1 : std::string::npos) << c << " at " << position;
       if (!escaped) {
         EXPECT_EQ(out, "\"" + text + "\"");
       }
@@ -105,6 +106,17 @@ TEST(JsonWriter, Base64) {
   for (const std::string_view wrong :
        {"Z", "Zg", "Zg=", "Zg==Zg==", "Zm=v", "====", "Zh==", "Zm9=", "Zm 8", "Zm-_"})
     EXPECT_FALSE(is_base64(wrong)) << wrong;
+}
+
+TEST(JsonWriter, Base64HasOnlyItsDigitsAtEveryPosition) {
+  constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  for (int c = 0; c < 256; ++c) {
+    for (size_t position = 0; position < 136; ++position) {
+      std::string text(140, 'A');
+      text[position] = static_cast<char>(c);
+      EXPECT_EQ(is_base64(text), kDigits.contains(text[position])) << c << " at " << position;
+    }
+  }
 }
 
 TEST(JsonWriter, AttributeValues) {

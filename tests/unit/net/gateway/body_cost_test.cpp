@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <simdjson.h>
 
+#include <algorithm>
 #include <string>
 
 namespace stator::net {
@@ -44,6 +45,30 @@ TEST(BodyCost, OfOneLongStringIsSmall) {
   const BodyCost cost = body_cost(repeated("{\"a\":\"", "x", "\"}", 100'000));
   EXPECT_LT(cost.parsing_bytes, 210'000u);
   EXPECT_LT(cost.request_bytes, 101'000u);
+}
+
+// After many false starts the body is searched in blocks, so a field has to be found wherever it lies.
+TEST(BodyCost, CountsSyntaxTreesAtEveryPosition) {
+  const std::pair<std::string, uint64_t> fields[] = {
+      {R"("FilterExpression":"a.b")", 288},   {"\"Statement\"\n : \"a\"", 16},         {R"("AttributesToGet":["a","b"])", 1024},
+      {R"("ScanFilter" :{"a":{}})", 1280},    {R"("Expected":{"Expected":{}})", 1280}, {R"("Filter":{"Statement":"a"})", 1296},
+      {R"("KeyConditions":{})", 1280},        {R"("AttributeUpdates":{})", 1280},      {R"("Expressions":"a.b")", 0},
+      {R"("a":"\u00e9 \u0022 Statement")", 0}};
+  for (size_t position = 0; position < 280; ++position) {
+    for (const std::string tail : {"", ",\"x\":\"The field is not in the last block, which is searched byte by byte.\""}) {
+      const std::string head = repeated(R"({"x":")", R"(AEFKS\n)", R"(",)", position % 2 * 200) + std::string(position / 2, ' ');
+      const auto body_with = [&](const std::string& field) { return head + field + tail + "}"; };
+      for (const auto& [field, bytes] : fields) {
+        std::string renamed = field;
+        std::ranges::replace_if(renamed, [](char c) { return c >= 'A' && c <= 'Z'; }, 'x');
+        EXPECT_EQ(body_cost(body_with(field)).request_bytes - body_cost(body_with(renamed)).request_bytes, bytes) << field;
+      }
+      for (const std::string letter : {"41", "5a", "6E", "7a"}) {
+        const std::string body = body_with("\"\\u00" + letter + "\":1");
+        EXPECT_GT(body_cost(body).request_bytes, 100 * body.size()) << body;
+      }
+    }
+  }
 }
 
 TEST(BodyCost, OfNothingIsNothing) {
