@@ -63,8 +63,9 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   disk = std::make_unique<DiskGuard>([this] { return usable_bytes(); }, options.disk_reserve_bytes);
   (void)disk->low();  // replicas use the result of the last check
   vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer, *disk, *background));
-  committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer, TurnPass::around);
   const storage::ApplierLimits applier_limits{.budget = background.get(), .waits = waits.get()};
+  const storage::CommitterLimits committer_limits{.now_bytes_limit = options.in_memory ? applier_limits.now_bytes_max : 0};
+  committer = std::make_unique<storage::Committer>(store->log(), committer_limits, observer, TurnPass::around);
   applier = std::make_unique<storage::Applier>(store->items(), applier_limits, std::move(items_synced), observer,
                                                std::vector<storage::LogKeeper*>{&store->changes()}, TurnPass::around);
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer,

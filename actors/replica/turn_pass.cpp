@@ -88,6 +88,7 @@ void TurnPass::run_turns() {
     keep_first(over ? taken : kPassTurnsMax);
     in_last_turn_ = taken == due_.size();
     resume(due_[taken - 1]);
+    if (taken == due_.size()) start_writes();  // a log in memory takes them at once, which makes more turns due
   }
   start_writes();
   if (reads_) reads_->flush();
@@ -116,7 +117,7 @@ void TurnPass::resume(caf::resumable* actor) {
 void TurnPass::start_soon(MessageSender* sender, storage::Committer* committer) {
   if (t_pass == nullptr) {
     if (sender != nullptr) sender->flush();
-    if (committer != nullptr) committer->wake();
+    if (committer != nullptr) committer->start();
     return;
   }
   if (sender != nullptr) remember_part(t_pass->sender_, sender);
@@ -127,7 +128,7 @@ void TurnPass::start_soon(MessageSender* sender, storage::Committer* committer) 
 // Messages go first, so that the peers work while this node syncs.
 void TurnPass::start_writes() {
   if (sender_ != nullptr) std::exchange(sender_, nullptr)->flush();
-  if (committer_ != nullptr) std::exchange(committer_, nullptr)->wake();
+  if (committer_ != nullptr) std::exchange(committer_, nullptr)->start();
 }
 
 void TurnPass::read(storage::ReaderPool& readers, ReadCall call) {

@@ -2,6 +2,7 @@
 #include "storage/log/committer.h"
 
 #include <chrono>
+#include <utility>
 
 #include "os/time_slice.h"
 #include "storage/files/thread_name.h"
@@ -27,8 +28,24 @@ Committer::~Committer() { stop(); }
 
 bool Committer::try_submit(Submission& submission) {
   const bool accepted = try_queue(submission);
-  wake();
+  wake(std::unique_lock(mutex_));
   return accepted;
+}
+
+void Committer::start() {
+  std::unique_lock lock(mutex_);
+  if (!busy_ && !stopping_ && queue_.has_short_work()) {
+    executor_.set_waiting(false);  // the watchdog counts this job as the caller's
+    write_next(lock);
+  }
+  wake(std::move(lock));
+}
+
+void Committer::wake(std::unique_lock<std::mutex> lock) {
+  if (queue_.waiting() != 0) executor_.set_waiting(true);
+  const bool is_needed = queue_.waiting() != 0 || stopping_;
+  lock.unlock();
+  if (is_needed) changed_.notify_one();
 }
 
 bool Committer::try_queue(Submission& submission) {
@@ -40,7 +57,6 @@ bool Committer::try_queue(Submission& submission) {
     } else {
       switch (queue_.offer(submission)) {
         case CommitterQueue::Offer::kAccepted:
-          executor_.set_waiting(true);
           return true;
         case CommitterQueue::Offer::kFull:
           break;
@@ -95,29 +111,32 @@ void Committer::stop() {
 }
 
 void Committer::run() {
+  std::unique_lock lock(mutex_);
   while (true) {
-    CommitBatch batch;
-    {
-      std::unique_lock lock(mutex_);
-      executor_.set_waiting(queue_.has_work());
-      changed_.wait(lock, [this] { return queue_.has_work() || stopping_; });
-      if (!queue_.has_work()) break;
-      if (queue_.awaits_company())
-        changed_.wait_for(lock, kCompanyTimeout, [this] { return !queue_.awaits_company() || stopping_; });
-      batch = queue_.take();
-      executor_.set_waiting(true);  // clients wait for the batch that is being written, too
-      waits_.set_waiting(queue_.waiting() != 0);
-      sync_times_.begin(std::chrono::steady_clock::now());
-    }
+    executor_.set_waiting(queue_.has_work());
+    changed_.wait(lock, [this] { return !busy_ && (queue_.has_work() || stopping_); });
+    if (!queue_.has_work()) break;
+    if (queue_.awaits_company())
+      changed_.wait_for(lock, kCompanyTimeout, [this] { return !queue_.awaits_company() || stopping_; });
+    if (busy_ || !queue_.has_work()) continue;  // start() has taken it meanwhile
+    executor_.set_waiting(true);                // clients wait for the batch that is being written, too
     const os::RunningJob running(executor_);
-    write(std::move(batch));
+    write_next(lock);
   }
-  std::vector<std::function<void()>> room;
-  {
-    std::lock_guard lock(mutex_);
-    room.swap(waiting_for_room_);
-  }
+  const std::vector<std::function<void()>> room = std::exchange(waiting_for_room_, {});
+  lock.unlock();
   for (const auto& again : room) again();
+}
+
+void Committer::write_next(std::unique_lock<std::mutex>& lock) {
+  CommitBatch batch = queue_.take();
+  busy_ = true;
+  waits_.set_waiting(queue_.waiting() != 0);
+  sync_times_.begin(std::chrono::steady_clock::now());
+  lock.unlock();
+  write(std::move(batch));
+  lock.lock();
+  busy_ = false;
 }
 
 void Committer::write(CommitBatch batch) {

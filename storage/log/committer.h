@@ -1,4 +1,4 @@
-// Committer: the one thread that writes log/. Everything that waits goes into one synced batch, since
+// Committer: the only writer of log/. Everything that waits goes into one synced batch, since
 // group commit decides write speed; then each replica gets one callback. The decisions are
 // committer_queue.h's.
 #pragma once
@@ -19,7 +19,7 @@
 
 namespace stator::storage {
 
-// Thread-safe. Callbacks run on the committer's thread.
+// Thread-safe. Callbacks run in the order of the batches, on the committer's thread or within start().
 class Committer {
  public:
   // Requires that `log` and `observer` outlive this, and that nobody else writes to `log`.
@@ -32,9 +32,11 @@ class Committer {
   // proposals, and tries again when when_room() calls. After a write has failed (or after stop) it is
   // accepted and its callback runs, on the caller's thread, with that error.
   [[nodiscard]] bool try_submit(Submission& submission);
-  // The same, but an idle committer does not start before wake(), so that many submissions share a sync.
+  // The same, but an idle committer does not begin before start(), so that many submissions share a sync.
   [[nodiscard]] bool try_queue(Submission& submission);
-  void wake() { changed_.notify_one(); }
+  // Has what is queued written: by this thread if the committer is idle and the work is short (CommitterLimits), and
+  // otherwise by the committer's. REQUIRES: the caller holds no lock that a callback takes.
+  void start();
   // Runs `again` once, as soon as the queue is at most half full; at once where it is already.
   void when_room(std::function<void()> again);
 
@@ -49,6 +51,9 @@ class Committer {
 
  private:
   void run();
+  // Both take the locked mutex_. The first releases it, and the second only while it writes.
+  void wake(std::unique_lock<std::mutex> lock);
+  void write_next(std::unique_lock<std::mutex>& lock);
   void write(CommitBatch batch);
 
   LogStore& log_;
@@ -60,6 +65,7 @@ class Committer {
   CommitterQueue queue_;                                 // by mutex_
   std::vector<std::function<void()>> waiting_for_room_;  // by mutex_
   bool stopping_ = false;                                // by mutex_
+  bool busy_ = false;                                    // by mutex_: a batch is taken, and its callbacks have not ended
   SyncTimes sync_times_;                                 // by mutex_
   os::WaitTimer waits_;                                  // by mutex_
   std::thread thread_;

@@ -19,7 +19,7 @@ namespace stator::storage {
 
 // Called once its update is durable, or will never be. Cumulative: where one sync covers several submissions
 // of a replica, only the newest one's callback runs, and stands for all of that replica before it. On the
-// committer's thread: short, and not back into the committer except try_submit.
+// thread that has written it: short, and not back into the committer except try_submit.
 using Committed = std::function<void(const Result<void>&)>;
 
 struct Submission {
@@ -32,6 +32,8 @@ struct CommitterLimits {
   size_t queue_bytes_max =
       64 * 1024 * 1024;              // waiting; one submission of any size is accepted by an empty queue
   size_t batch_bytes = 1024 * 1024;  // a batch closes after the submission that crosses this
+  // Committer::start() writes less than this on the caller's thread. Only for a log in memory, where no write waits for a disk.
+  size_t now_bytes_limit = 0;
 };
 
 // What one synced batch carries. updates[i] belongs to callbacks[i], which is empty where a newer one stands
@@ -54,6 +56,8 @@ class CommitterQueue {
   bool has_work() const { return !waiting_.empty() && !writing_ && !failed_; }
   // Whether the next batch had better wait for another submission. Requires has_work().
   bool awaits_company() const;
+  // Whether there is a batch that takes less time to write than to hand to another thread.
+  bool has_short_work() const { return has_work() && waiting_bytes_ < limits_.now_bytes_limit && !awaits_company(); }
   // The next batch. Requires has_work().
   CommitBatch take();
   // The batch that was taken is durable, or failed. On failure: the callbacks of everything that still waits,

@@ -57,6 +57,20 @@ TEST(CommitterQueue, AwaitsCompanyOnlyWhileEverySubmissionDoes) {
   EXPECT_EQ(kA, queue.take().updates.front().replica);
 }
 
+TEST(CommitterQueue, WorkIsShortOnlyBelowTheLimitAndIfItAwaitsNothing) {
+  const auto is_short = [](size_t limit, size_t bytes, bool awaits_company) {
+    CommitterQueue queue({.now_bytes_limit = limit});
+    Submission s = submission(kA, 1, bytes);
+    s.awaits_company = awaits_company;
+    offer(queue, std::move(s));
+    return queue.has_short_work();
+  };
+  EXPECT_TRUE(is_short(1000, 100, false));
+  EXPECT_FALSE(is_short(1000, 1000, false));
+  EXPECT_FALSE(is_short(1000, 100, true));
+  EXPECT_FALSE(is_short(CommitterLimits().now_bytes_limit, 0, false)) << "a log on a disk";
+}
+
 TEST(CommitterQueue, OneBatchAtATime) {
   CommitterQueue queue;
   offer(queue, submission(kA, 1, 100));
@@ -159,6 +173,35 @@ TEST_P(CommitterTest, KeepsTheOrderOfEachReplicaAndWritesAllBeforeItStops) {
   EXPECT_EQ(500U, log_->state(kB)->last);
   EXPECT_EQ(1000U, observer.entries.load());
   EXPECT_LE(observer.syncs.load(), 1000U);
+}
+
+TEST_P(CommitterTest, CallersThatWriteKeepTheOrderAndNeverOverlap) {
+  constexpr Index kEntries = 2000;
+  Committer committer(*log_, {.now_bytes_limit = 1000});
+  std::atomic<int> running{0};
+  std::atomic<bool> written_by_caller{false};
+  const auto write_all = [&](ReplicaAddress replica) {
+    const std::thread::id caller = std::this_thread::get_id();
+    std::atomic<Index> durable{0};
+    for (Index index = 1; index <= kEntries; ++index) {
+      Submission s = submission(replica, index, index % 50 == 0 ? 2000 : 10);
+      s.committed = [&, index](const Result<void>& result) {
+        EXPECT_EQ(++running, 1);
+        EXPECT_TRUE(result.ok());
+        EXPECT_LT(durable.load(), index);
+        if (std::this_thread::get_id() == caller) written_by_caller = true;
+        --running;
+        durable = index;
+      };
+      ASSERT_TRUE(committer.try_queue(s));
+      committer.start();
+      while (index % 10 == 0 && durable != index) std::this_thread::yield();  // hangs if nobody takes what was left
+    }
+  };
+  std::thread other(write_all, kB);
+  write_all(kA);
+  other.join();
+  EXPECT_TRUE(written_by_caller);
 }
 
 TEST_P(CommitterTest, AFailedSyncEndsItForEveryone) {
