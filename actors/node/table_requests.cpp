@@ -15,10 +15,10 @@ void TableRequests::execute(Router& router, api::RequestPtr request, const net::
   }
   const bool writes = static_cast<const api::TableOperation&>(*request->operation).writes();
   if (view_.alone()) {
-    if (!writes) return read_here(std::move(request), std::move(done), batch_of(context));
+    if (!writes) return read_here(std::move(request), std::move(done));
     std::optional<cluster::RequestId> id;
     if (context.client_retry_id) id = context.request_id;
-    return change_here(std::move(request), id, context.deadline, std::move(done), batch_of(context));
+    return change_here(std::move(request), id, context.deadline, std::move(done));
   }
   if (writes) return router.execute_tables(std::move(request), context, std::move(done));
   auto then = [this, request = std::move(request), done = std::move(done)](Freshness freshness) mutable {
@@ -28,22 +28,21 @@ void TableRequests::execute(Router& router, api::RequestPtr request, const net::
   view_.barrier.wait(context.deadline, held_bytes(context.body), std::move(then));
 }
 
-void TableRequests::read_here(api::RequestPtr request, net::Done done, RequestBatch* batch) {
-  Run read{[this, request = std::move(request), done = std::move(done)]() mutable {
+void TableRequests::read_here(api::RequestPtr request, net::Done done) {
+  view_.metadata.mailbox()->push(Run{[this, request = std::move(request), done = std::move(done)]() mutable {
     api::Evaluation evaluation = view_.metadata.machine->read(*request, model::Stamp{wall_clock_micros()});
     if (auto* error = std::get_if<api::Error>(&evaluation)) return done(api::Failure(std::move(*error)));
     done(std::get<api::Answer>(std::move(evaluation)));
-  }};
-  push_input(view_.metadata.mailbox(), std::move(read), batch);
+  }});
 }
 
 void TableRequests::change_here(api::RequestPtr request, std::optional<cluster::RequestId> id,
-                                TableNameGuard::Clock::time_point deadline, net::Done done, RequestBatch* batch) {
+                                TableNameGuard::Clock::time_point deadline, net::Done done) {
   auto answer = [this, request, done = std::move(done)](api::Result<api::Answer> result) mutable {
     answer_change(*request, std::move(result), std::move(done));
   };
   if (!view_.alone()) request = names_.guard(std::move(request), deadline);
-  push_input(view_.metadata.mailbox(), WriteCall{cluster::action::Metadata{std::move(request)}, id, std::move(answer)}, batch);
+  view_.metadata.mailbox()->push(WriteCall{cluster::action::Metadata{std::move(request)}, id, std::move(answer)});
 }
 
 // Two answers wait. After CreateTable the first DescribeTable says ACTIVE, and the first PutItem finds a leader. After a stream

@@ -21,10 +21,10 @@ class TableRequests {
   void execute(Router& router, api::RequestPtr request, const net::CallContext& context, net::Done done);
   // Fails unless this node leads group 0.
   void change_here(api::RequestPtr request, std::optional<cluster::RequestId> id, TableNameGuard::Clock::time_point deadline,
-                   net::Done done, RequestBatch* batch = nullptr);
+                   net::Done done);
 
  private:
-  void read_here(api::RequestPtr request, net::Done done, RequestBatch* batch = nullptr);
+  void read_here(api::RequestPtr request, net::Done done);
   void answer_change(const api::Request& request, api::Result<api::Answer> result, net::Done done);
 
   ClusterView& view_;

@@ -20,9 +20,11 @@ NoResponse PartitionActor::take_turn(const ReplicaDriver::InputHandler& handle) 
 
 void spawn_partition_actor(const std::shared_ptr<TurnQueue>& workers, std::unique_ptr<ReplicaDriver> driver) {
   const std::shared_ptr<ReplicaMailbox> mailbox = driver->mailbox();
+  // Group 0 tells the whole process of each new state, and some of its listeners write files.
+  const bool may_block = !driver->address().partition;
   // Its first turn also initializes it, so thousands of replicas start in a few passes.
   PartitionProtocol actor = workers->system().spawn<PartitionActor, caf::lazy_init>(std::move(driver));
-  mailbox->attach(std::make_shared<DrainWaker<PartitionProtocol>>(std::move(actor), workers));
+  mailbox->attach(std::make_shared<DrainWaker<PartitionProtocol>>(std::move(actor), workers, may_block));
 }
 
 }  // namespace stator::actors

@@ -112,7 +112,10 @@ class PartitionPort : public ReplicaPort {
   void set_change_log_bytes(uint64_t bytes) { change_log_bytes_ = bytes; }
 
  private:
-  void push(ReplicaInput&& input, RequestBatch* batch) { push_input(mailbox(), std::move(input), batch); }
+  void push(ReplicaInput&& input, RequestBatch* batch) {
+    if (!mailbox()->push_quietly(std::move(input))) return;
+    batch ? batch->wake(mailbox()) : mailbox()->wake();
+  }
 
   const model::PartitionId partition_;
   const model::ReplicaId replica_;

@@ -51,10 +51,4 @@ class RequestBatch final : public net::DispatchBatch {
   std::shared_ptr<TurnQueue> home_;
 };
 
-// Without a batch, a worker takes the actor's turn.
-inline void push_input(const std::shared_ptr<ReplicaMailbox>& mailbox, ReplicaInput&& input, RequestBatch* batch) {
-  if (!mailbox->push_quietly(std::move(input))) return;
-  batch != nullptr ? batch->wake(mailbox) : mailbox->wake();
-}
-
 }  // namespace stator::actors

@@ -21,14 +21,20 @@ namespace stator::actors {
 template <class Protocol>
 class DrainWaker final : public Waker {
  public:
-  DrainWaker(Protocol actor, std::shared_ptr<TurnQueue> workers) : actor_(std::move(actor)), workers_(std::move(workers)) {}
+  // An actor whose turns `may_block` runs only on the workers, whoever wakes it.
+  DrainWaker(Protocol actor, std::shared_ptr<TurnQueue> workers, bool may_block = false)
+      : actor_(std::move(actor)), workers_(std::move(workers)), may_block_(may_block) {}
 
-  void wake() override { actor_->eq_impl(caf::make_message_id(), nullptr, &TurnPass::unit_for(*workers_), message::Drain{}); }
+  void wake() override {
+    caf::execution_unit& unit = may_block_ ? *workers_ : TurnPass::unit_for(*workers_);
+    actor_->eq_impl(caf::make_message_id(), nullptr, &unit, message::Drain{});
+  }
   void end() override { caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown); }
 
  private:
   const Protocol actor_;
   const std::shared_ptr<TurnQueue> workers_;
+  const bool may_block_;
 };
 
 // What a handler of Drain returns. For void, CAF would make a response and a promise in each turn, and drop them.

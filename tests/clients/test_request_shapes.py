@@ -1,4 +1,4 @@
-"""The server accepts every request of bench/compare --cpu-time, and in memory it serves the small ones without its other threads."""
+"""The server accepts every request of bench/compare --cpu-time, and in memory it logs small writes on the thread that takes them."""
 
 import pathlib
 import random
@@ -28,11 +28,10 @@ def wake_ups(server, thread):
     return sum(int((task / "status").read_text().partition("\nvoluntary_ctxt_switches:")[2].split()[0]) for task in tasks)
 
 
-@pytest.mark.parametrize(("title", "thread"), [("PutItem, 150 B", "committer"), ("DescribeTable", "caf.multiplexer")])
-def test_a_small_request_in_memory_wakes_no_other_thread(own_server, title, thread):
-    server = own_server(args=["--cores", "1"])
-    step = SHAPES[title](Subject(Caller(server.port), "small", random.Random(1)))
-    before = wake_ups(server, thread)
+def test_a_small_write_in_memory_does_not_wake_the_committer(own_server):
+    server = own_server()
+    step = SHAPES["PutItem, 150 B"](Subject(Caller(server.port), "small", random.Random(1)))
+    before = wake_ups(server, "committer")
     for number in range(STEPS):
         step(number)
-    assert wake_ups(server, thread) - before < STEPS / 2
+    assert wake_ups(server, "committer") - before < STEPS / 2

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import itertools
 import os
 import pathlib
 import signal
@@ -10,9 +11,10 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from harness import raw_http, tables
+from harness import commands, raw_http, tables
 from harness.cold_disk import ColdDisk
 from harness.drill import Drill, settled_leader
+from harness.encryption import MASTER_KEY
 from harness.nodes import Nodes, Place
 from harness.server import Server
 from harness.slow_disk import HANG_MS, SlowDisk
@@ -204,3 +206,24 @@ def test_peers_take_over_resting_groups(own_nodes: Callable[..., Nodes], tmp_pat
         nodes.client(leader % 3 + 1, attempts=10).put_item(TableName=table, Item={"pk": {"S": "new"}})
     nodes.wait_until_whole()
     assert "Item" in nodes.client(leader, attempts=10).get_item(TableName=table, Key={"pk": {"S": "new"}}, ConsistentRead=True)
+
+
+def test_a_change_of_metadata_that_waits_for_a_file_spares_the_link(own_nodes: Callable[..., Nodes]) -> None:
+    """With --auth on, each new state waits while the node checks its token files. A pipe stands for a disk that hangs."""
+    nodes = own_nodes(args=["--auth", "on", *MASTER_KEY])
+    tokens = [place.folder / "admin.token" for place in nodes.places]
+    wait_until(lambda: len({token.read_text() for token in tokens}) == 1, "the nodes share their tokens")
+    token, pipe = tokens[2], nodes.places[2].folder / "pipe"
+    os.mkfifo(pipe)
+    with open(pipe, "r+b", buffering=0):
+        pipe.replace(token)
+        users = (f"user-{number}" for number in itertools.count())
+        admin = ["--admin", f"http://127.0.0.1:{nodes.places[0].admin_port}", "--admin-token-file", tokens[0]]
+
+        def is_stuck_after_a_change() -> bool:
+            commands.run("user", "add", next(users), *admin)
+            return "this node is stuck" in nodes.log(3)
+
+        wait_until(is_stuck_after_a_change, nodes.log_tail, interval=0.5)
+        assert names_executor(nodes.log(3), "actor-workers") and not names_executor(nodes.log(3), "link")
+        token.unlink()
