@@ -36,8 +36,8 @@ void StageMeter::Probe::time(const std::function<storage::Result<void>()>& step,
   if (!std::exchange(failed, !outcome.ok()) && failed) spdlog::warn("{}", outcome.error().text());
 }
 
-// Clients wait for the log, so a probe counts only until the log syncs again. A sync that has just begun must not hide a probe that
-// has been waiting for longer.
+// Clients wait for the log, so a probe counts only until the log syncs again. A sync that has just begun must not hide a probe
+// that has been waiting for longer.
 storage::SyncTimes StageMeter::log_times() const {
   const storage::SyncTimes log = storage_.committer->sync_times(), probes = *syncs_.times.get();
   const bool log_is_newer = probes.running ? log.ended >= probes.began : log.active_since(probes.began);
