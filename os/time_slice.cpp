@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cstdint>
+#include <utility>
 
 namespace stator::os {
 namespace {
@@ -24,6 +25,7 @@ struct SchedulingAttributes {
 
 constexpr uint64_t kShortSliceNanos = 100'000;  // the shortest that the kernel accepts
 constexpr uint64_t kResetOnFork = 1;            // SCHED_FLAG_RESET_ON_FORK
+constexpr std::chrono::milliseconds kCountedMin{200};
 
 // Zero stands for the kernel's default.
 void set_time_slice(uint64_t nanos) {
@@ -39,7 +41,12 @@ void set_time_slice(uint64_t nanos) {
 
 }  // namespace
 
-void shorten_time_slice() { set_time_slice(kShortSliceNanos); }
-void restore_time_slice() { set_time_slice(0); }
+void TimeSlice::adjust(Clock::time_point now) {
+  const std::chrono::duration<double> counted = now - counted_since_;
+  if (counted < kCountedMin) return;
+  counted_since_ = now;
+  const bool wants_short = static_cast<double>(std::exchange(events_, 0)) <= busy_rate_ * counted.count();
+  if (std::exchange(is_short_, wants_short) != wants_short) set_time_slice(wants_short ? kShortSliceNanos : 0);
+}
 
 }  // namespace stator::os

@@ -12,16 +12,12 @@
 #include "net/socket/input_age.h"
 #include "os/executor.h"
 #include "os/random.h"
-#include "os/time_slice.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
 
 constexpr size_t kFreeExchangesMax = 64;
-// A thread with a short time slice preempts whoever wakes it, which costs a few microseconds for each request and makes its
-// batches smaller. At this rate, that is about a hundredth of a core.
-constexpr double kShortSliceRequestsPerSecondMax = 1000;
 
 // Of the worker whose io thread this is. A mailbox's address is not used again while an exchange of it is
 // about, a worker's might be.
@@ -164,14 +160,6 @@ void HttpWorker::start() {
 // A side thread is there for long work, and no client waits for a slow page of the admin port.
 bool HttpWorker::may_be_slow() const { return index_ >= shared_->threads || shared_->thread_name == "admin"; }
 
-void HttpWorker::choose_time_slice() {
-  const std::chrono::duration<double> interval = limits().sweep_interval;
-  const auto requests = static_cast<double>(std::exchange(requests_since_sweep_, 0));
-  const bool wants_short = !may_be_slow() && requests <= kShortSliceRequestsPerSecondMax * interval.count();
-  if (std::exchange(has_short_slice_, wants_short) == wants_short) return;
-  wants_short ? os::shorten_time_slice() : os::restore_time_slice();
-}
-
 // Takes all that is ready before it sleeps again, up to a bound, and tells the handler after each such batch.
 void HttpWorker::run() {
   if (!may_be_slow()) shared_->handler->thread_started(index_, std::bind_front(&Mailbox::post_work, mailbox_));
@@ -282,7 +270,7 @@ void HttpWorker::forget(const std::shared_ptr<HttpConnection>& connection) {
 }
 
 std::unique_ptr<ExchangeState> HttpWorker::new_exchange() {
-  ++requests_since_sweep_;
+  time_slice_.count();
   std::unique_ptr<ExchangeState> state;
   if (free_.empty()) {
     state = std::make_unique<ExchangeState>();
@@ -368,7 +356,7 @@ void HttpWorker::sweep() {
   }
   for (const auto& connection : overdue) connection->on_deadline();
   shared_->handler->tick(index_, now);
-  choose_time_slice();
+  if (!may_be_slow()) time_slice_.adjust(now);
   flush_dirty();
   sweep_timer_.expires_at(now + limits().sweep_interval);
   sweep_timer_.async_wait([this](const boost::system::error_code& error) {

@@ -27,6 +27,7 @@
 #include "net/http/loop_delay.h"
 #include "net/socket/stream_socket.h"
 #include "os/memory_budget.h"
+#include "os/time_slice.h"
 
 namespace stator::net {
 
@@ -136,7 +137,6 @@ class HttpWorker {
   void run();
   void sweep();
   bool may_be_slow() const;
-  void choose_time_slice();
 
   const std::shared_ptr<HttpShared> shared_;
   const size_t index_;
@@ -158,8 +158,7 @@ class HttpWorker {
   std::unique_ptr<HttpWorker> side_;  // started when it is first needed
   bool draining_ = false;
   bool stopping_ = false;
-  bool has_short_slice_ = false;
-  uint64_t requests_since_sweep_ = 0;
+  os::TimeSlice time_slice_{1000};  // counts requests. At this rate, a short slice costs about a hundredth of a core
 
   std::mutex empty_mutex_;
   std::condition_variable empty_;

@@ -9,7 +9,6 @@
 
 #include "model/assert.h"
 #include "os/executor.h"
-#include "os/time_slice.h"
 
 namespace stator::net {
 namespace {
@@ -46,7 +45,6 @@ void LinkCore::run() {
   schedule_sweep(steady_clock::now());
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "link");
-    os::shorten_time_slice();
     os::Executor executor("link", os::Executor::Backlog::kWhileBusy);
     const os::RunningJob running(executor);
     io_.run();
@@ -152,6 +150,7 @@ void LinkCore::sweep() {
   sweep_calls(now);
   stats_.round_trip_ms = median_delay_ms(&Peer::round_trips);
   stats_.arrival_ms = median_delay_ms(&Peer::arrivals);
+  time_slice_.adjust(now);
   handler_.tick(now);
   schedule_sweep(steady_clock::now());  // after a slow sweep, messages get their turn before the next one
 }

@@ -29,6 +29,7 @@
 #include "net/link/recent_delays.h"
 #include "net/link/link_session.h"
 #include "net/socket/acceptor.h"
+#include "os/time_slice.h"
 
 namespace stator::net {
 
@@ -165,6 +166,7 @@ class LinkCore final : public LinkConnectionOwner {
   bool stopping_ = false;
   bool was_closed_ = false;  // at the last sweep
   bool has_read_ = false;  // since the handler was last told
+  os::TimeSlice time_slice_{2500};  // counts the messages that arrive, several for each request
   uint64_t bulk_bytes_ = 0;  // in both directions, when a snapshot was last seen to move
   LinkTime bulk_moved_at_{};
   LinkResolver resolver_;

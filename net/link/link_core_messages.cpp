@@ -30,6 +30,7 @@ model::Result<LinkBody, CallError> answer_of(LinkMessage& message) {
 // --- In
 
 void LinkCore::on_message(const Connection& connection, LinkMessage message) {
+  time_slice_.count();
   if (connection->end() == LinkConnection::End::kDialled) return take_answer(connection, std::move(message));
   if (!message.header.has(kFrameOneWay)) return take_request(connection, std::move(message));
   handler_.message(connection->identity(), message.header.kind, body_of(message));

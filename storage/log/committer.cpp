@@ -12,6 +12,7 @@ namespace stator::storage {
 namespace {
 
 constexpr std::chrono::milliseconds kCompanyTimeout{2};
+constexpr double kBusySubmissionsPerSecond = 2500;
 
 Error stopped_committer() { return Error{ErrorCode::kClosed, "The committer has stopped", {}}; }
 
@@ -20,7 +21,6 @@ Error stopped_committer() { return Error{ErrorCode::kClosed, "The committer has 
 Committer::Committer(LogStore& log, CommitterLimits limits, StorageObserver& observer, CallbackScope scope)
     : log_(log), observer_(observer), scope_(scope), queue_(limits), thread_([this] {
         name_this_thread("committer");
-        os::shorten_time_slice();
         run();
       }) {}
 
@@ -42,8 +42,9 @@ void Committer::start() {
 }
 
 void Committer::wake(std::unique_lock<std::mutex> lock) {
-  if (queue_.waiting() != 0) executor_.set_waiting(true);
-  const bool is_needed = queue_.waiting() != 0 || stopping_;
+  const bool has_waiting = queue_.waiting() != 0;
+  if (has_waiting) executor_.set_waiting(true);
+  const bool is_needed = has_waiting || stopping_;
   lock.unlock();
   if (is_needed) changed_.notify_one();
 }
@@ -111,8 +112,10 @@ void Committer::stop() {
 }
 
 void Committer::run() {
+  os::TimeSlice time_slice(kBusySubmissionsPerSecond);
   std::unique_lock lock(mutex_);
   while (true) {
+    time_slice.adjust(std::chrono::steady_clock::now());
     executor_.set_waiting(queue_.has_work());
     changed_.wait(lock, [this] { return !busy_ && (queue_.has_work() || stopping_); });
     if (!queue_.has_work()) break;
@@ -121,6 +124,7 @@ void Committer::run() {
     if (busy_ || !queue_.has_work()) continue;  // start() has taken it meanwhile
     executor_.set_waiting(true);                // clients wait for the batch that is being written, too
     const os::RunningJob running(executor_);
+    time_slice.count(queue_.waiting());
     write_next(lock);
   }
   const std::vector<std::function<void()>> room = std::exchange(waiting_for_room_, {});
