@@ -253,7 +253,8 @@ void Node::Core::compact(Index index) {
   state_.log.compact(index);
 }
 
-Ready Node::Core::take_ready() {
+// Flattened: it runs at least twice in each turn, mostly for nothing, and its calls would cost more than their work.
+[[gnu::flatten]] Ready Node::Core::take_ready() {
   if (Leader* leading = leader()) leading->flush(state_);
   state_.collect();
   if (const SoftState now = soft(); now != told_) {

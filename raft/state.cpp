@@ -44,6 +44,7 @@ bool State::electable() const {
 
 void State::send_at(ReplicaId to, Term term, MessageBody body) {
   STATOR_ASSERT(to && to != config.self, "messages go to others");
+  if (out.messages.empty()) out.messages.reserve(membership().voters.size());  // most go to all peers
   out.messages.push_back({config.self, to, term, std::move(body)});
 }
 

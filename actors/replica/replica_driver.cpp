@@ -45,6 +45,8 @@ void push_result(ReplicaMailbox& mailbox, ReplicaInput result, const TurnPlace& 
 }
 
 constexpr size_t kLogReadBytesMax = size_t{1} << 20U;
+// If its followers were quicker, a leader applies its entry in the turn after its sync. So few bytes do not delay the committer.
+constexpr uint64_t kSmallProposalBytes = 2048;
 
 }  // namespace
 
@@ -354,11 +356,10 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
       snapshots_.install(std::move(work));
       continue;
     }
-    if (CommitWait* wait = role_->commit_wait(); wait && !wait->is_timing() && !work.entries.empty()) {
-      uint64_t bytes = 0;
-      for (const raft::Entry& entry : work.entries) bytes += entry.data ? entry.data->size() : 0;
+    uint64_t bytes = 0;
+    for (const raft::Entry& entry : work.entries) bytes += entry.data ? entry.data->size() : 0;
+    if (CommitWait* wait = role_->commit_wait(); wait && !wait->is_timing() && !work.entries.empty())
       wait->proposed(work.entries.back().index, bytes, os::WorkClock::now());
-    }
     storage::Submission submission;
     submission.update.replica = address_;
     submission.update.hard_state = work.hard_state;
@@ -367,8 +368,10 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
     submitted_id_ = work.id;
     timer_.sync_started(work.id);
     TurnPlace place = place_after_disk();
-    // After its sync a follower's turn usually only acknowledges, which takes the committer less time than waking a thread.
-    place.here = lead_term_ == 0 && TurnPass::current() && services_.sender && address_.partition;
+    // After its sync a follower usually only acknowledges, and a leader only goes on waiting for that. Either takes the committer
+    // less time than waking a thread.
+    const bool is_short = lead_term_ == 0 || bytes <= kSmallProposalBytes;
+    place.here = is_short && TurnPass::current() && services_.sender && address_.partition;
     submission.committed = [mailbox = mailbox_, id = work.id, place = std::move(place)](const storage::Result<void>& result) {
       push_result(*mailbox, Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())}, place);
     };

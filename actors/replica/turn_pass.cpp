@@ -64,6 +64,7 @@ bool TurnPass::adopt(TurnQueue& workers) {
 }
 
 void TurnPass::exec_later(caf::resumable* actor) {
+  due_.reserve(kPassTurnsMax);
   if (running_ || (place_ != nullptr && place_->here)) return due_.push_back(actor);
   const std::shared_ptr<TurnQueue> queue = place_ != nullptr && place_->queue ? place_->queue : workers_->shared_from_this();
   auto group = std::ranges::find(for_queues_, queue, [](const auto& one) -> const auto& { return one.first; });

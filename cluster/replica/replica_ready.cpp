@@ -24,6 +24,14 @@ api::Error unknown_outcome() {
   return api::internal_error("The replica stopped before the write's outcome was known").error;
 }
 
+// Flattened, so that the compiler sees which of the many vectors are empty.
+[[gnu::flatten]] ReplicaOutputs take_all(ReplicaOutputs& outputs) { return std::exchange(outputs, {}); }
+
+void move_messages(std::vector<raft::Message>& from, std::vector<raft::Message>& to) {
+  if (to.empty()) return to.swap(from);
+  std::ranges::move(from, std::back_inserter(to));
+}
+
 }  // namespace
 
 void Replica::persisted(uint64_t id, uint64_t now_micros) {
@@ -31,7 +39,7 @@ void Replica::persisted(uint64_t id, uint64_t now_micros) {
   node_.persisted(id);
   if (snapshots_.finish_install(id)) answer_applied(applied_.index);
   while (!after_sync_.empty() && after_sync_.begin()->first <= id) {
-    for (raft::Message& message : after_sync_.begin()->second) out_.messages.push_back(std::move(message));
+    move_messages(after_sync_.begin()->second, out_.messages);
     after_sync_.erase(after_sync_.begin());
   }
 }
@@ -70,16 +78,15 @@ ReplicaOutputs Replica::take_outputs(uint64_t now_micros) {
   if (node_.last_index() != last) drain();
   if (lead_) time_round_trips();
   drop_told_commits();
-  ReplicaOutputs out = std::move(out_);
-  out_ = {};
-  return out;
+  return take_all(out_);
 }
 
 std::vector<RowLoad> Replica::take_loads() { return std::exchange(out_.loads, {}); }
 
 // A notice of what is committed says nothing where an Append of the same turn tells that peer the same.
 void Replica::drop_told_commits() {
-  if (out_.messages.size() < 2) return;
+  const auto is_notice = [](const raft::Message& message) { return std::holds_alternative<raft::CommitNotice>(message.body); };
+  if (std::ranges::none_of(out_.messages, is_notice)) return;
   std::map<model::ReplicaId, raft::Index> told;
   for (const raft::Message& message : out_.messages) {
     const auto* append = std::get_if<raft::Append>(&message.body);
@@ -132,7 +139,7 @@ void Replica::drain() {
       overwritten(ready.entries);
       observe(ready.entries.back());
     }
-    for (raft::Message& message : ready.messages) out_.messages.push_back(std::move(message));
+    move_messages(ready.messages, out_.messages);
     if (ready.persist_id != 0) {
       if (!ready.messages_after_sync.empty())
         after_sync_[ready.persist_id] = std::move(ready.messages_after_sync);

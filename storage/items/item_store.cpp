@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
 
 #include "cluster/log/log_entry.h"
 #include "model/assert.h"
@@ -289,9 +290,11 @@ Result<void> ItemStore::apply(std::span<const ApplyBatch> batches) {
   if (auto failed = engine_->failure()) return Failure(std::move(*failed));
   std::lock_guard writing(write_mutex_);
   std::vector<AppliedRows::Row> rows;
+  size_t count = batches.size();  // for their states
+  for (const ApplyBatch& batch : batches) count += batch.rows.size();
+  rows.reserve(count);
   Changes changes;
-  std::unordered_map<PartitionId, const PartitionState*>
-      newest;  // of several states of a partition only the last is stored
+  std::map<PartitionId, const PartitionState*> newest;  // of several states of a partition only the last is stored
   {
     std::lock_guard lock(mutex_);
     for (const ApplyBatch& batch : batches) {

@@ -148,9 +148,9 @@ std::string encode_partition_state(const PartitionState& state) {
 }
 
 std::string encode_partition_state(const PartitionState& state, const ChangesExtent& extent, raft::Index last_change) {
-  capnp::word first[256];  // enough for nearly all states: no allocation for the segment
+  capnp::word first[64];  // enough for nearly all states: no allocation for the segment
   std::memset(first, 0, sizeof first);
-  capnp::MallocMessageBuilder message(kj::arrayPtr(first, 256));
+  capnp::MallocMessageBuilder message(kj::arrayPtr(first, std::size(first)));
   auto root = message.initRoot<schemas::PartitionState>();
   build(root, state);
   root.setChangesBegin(extent.begin);
@@ -159,15 +159,13 @@ std::string encode_partition_state(const PartitionState& state, const ChangesExt
   root.setCompleteFromIndex(extent.complete_from.index);
   root.setCompleteFromOrdinal(extent.complete_from.ordinal);
   root.setLastChange(last_change);
-  const auto words = capnp::messageToFlatArray(message);
-  const auto bytes = words.asBytes();
-  const std::string_view body(reinterpret_cast<const char*>(bytes.begin()), bytes.size());
-  std::string out(kHeader, '\0');
-  out.reserve(kHeader + body.size());
+  const auto segments = message.getSegmentsForOutput();
+  std::string out(kHeader + capnp::computeSerializedSizeInWords(segments) * sizeof(capnp::word), '\0');
+  kj::ArrayOutputStream body(kj::arrayPtr(reinterpret_cast<kj::byte*>(out.data()) + kHeader, out.size() - kHeader));
+  capnp::writeMessage(body, segments);
   out[0] = static_cast<char>(kFormat);
-  const uint64_t sum = checksum(state.partition, body);
+  const uint64_t sum = checksum(state.partition, std::string_view(out).substr(kHeader));
   std::memcpy(out.data() + 8, &sum, sizeof sum);
-  out.append(body);
   return out;
 }
 

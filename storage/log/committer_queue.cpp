@@ -24,6 +24,8 @@ bool CommitterQueue::awaits_company() const {
 CommitBatch CommitterQueue::take() {
   STATOR_ASSERT(has_work(), "take() needs work");
   CommitBatch batch;
+  batch.updates.reserve(waiting_.size());
+  batch.callbacks.reserve(waiting_.size());
   std::unordered_map<ReplicaAddress, size_t> newest;  // its place in the batch
   while (!waiting_.empty() && batch.bytes < limits_.batch_bytes) {
     Waiting next = std::move(waiting_.front());

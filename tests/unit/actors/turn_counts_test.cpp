@@ -191,6 +191,20 @@ class TurnCounts : public ::testing::Test {
     });
   }
 
+  // Returns how many passes the workers get once the leader has synced an entry with so many puts.
+  size_t passes_after_sync_of(int puts) {
+    follower.run_in_place();
+    follower.await_syncs();
+    follower.deliver_to(leader);
+    for (int i = 0; i < puts; ++i) leader.put("key" + std::to_string(i));
+    {
+      const std::promise<void> held = leader.hold_committer();  // or the sync could end within the pass
+      leader.run_in_place();
+    }
+    leader.await_syncs();
+    return leader.run_asked_workers();
+  }
+
   CountedReplica leader{0};
   CountedReplica follower{1};
 };
@@ -228,18 +242,9 @@ TEST_F(TurnCounts, AFollowerAcknowledgesWithoutAThirdThread) {
   EXPECT_EQ(follower.run_asked_workers(), 0U);
 }
 
-TEST_F(TurnCounts, TheCommitterTakesNoTurnOfALeader) {
-  follower.run_in_place();
-  follower.await_syncs();
-  follower.deliver_to(leader);
-  leader.put("second");
-  {
-    const std::promise<void> held = leader.hold_committer();  // or the sync could end within the pass
-    leader.run_in_place();
-  }
-  leader.await_syncs();
-  EXPECT_EQ(leader.run_asked_workers(), 1U);
-}
+TEST_F(TurnCounts, TheCommitterTakesALeadersTurnAfterASmallEntry) { EXPECT_EQ(passes_after_sync_of(1), 0U); }
+
+TEST_F(TurnCounts, TheCommitterTakesNoTurnOfALeaderAfterALargeEntry) { EXPECT_EQ(passes_after_sync_of(20), 1U); }
 
 TEST_F(TurnCounts, AFollowerRefusesAWrite) {
   std::string result;
