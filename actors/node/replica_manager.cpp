@@ -473,6 +473,7 @@ void ReplicaManager::delete_replica(storage::ReplicaAddress address, std::option
   storage::Submission removal;
   removal.update.replica = address;
   removal.update.remove_with_minimum = model::ReplicaId(address.replica.value + 1);
+  removal.awaits_company = true;  // the removals of its table's other partitions
   removal.committed = [&node = parts_.storage, warn, state = std::move(state)](const storage::Result<void>& removed) {
     if (!removed.ok() || !state) return;
     storage::ApplyBatch batch;

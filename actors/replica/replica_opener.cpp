@@ -252,6 +252,7 @@ storage::Result<LogState> begin_log(const ReplicaServices& services, ReplicaAddr
   storage::Submission begin;
   begin.update.replica = address;
   begin.update.reset = stored.base;
+  begin.awaits_company = true;  // its first vote or entry
   // The term covers the log, and a vote is of its own term.
   if (hard_state.term < state.applied.term) {
     stored.hard_state = {state.applied.term, model::ReplicaId()};

@@ -2,6 +2,7 @@
 #include "actors/upkeep/index_feeder.h"
 
 #include <algorithm>
+#include <iterator>
 #include <vector>
 
 #include "actors/replica/store_view.h"
@@ -25,6 +26,10 @@ struct FeedOutcome {
 namespace {
 
 constexpr size_t kPassedMarksMax = 16 * kUpkeepRows;  // newer ones that a step of a cycle passes over
+// When writes come one at a time, deleting the marks of each would take a log entry and a sync of its own. A settled mark that
+// stays is harmless: whoever reads it sends the item's current state again.
+constexpr size_t kDeletedTogetherMin = 64;
+constexpr std::chrono::milliseconds kDeletionDelayMax{100};
 
 struct MarksToFeed {
   std::optional<std::string> cursor;  // where they are read from; nothing if `rows` has them already
@@ -126,6 +131,10 @@ void IndexFeeder::begin() {
   cycle_clean_ = false;  // a step that is under way is not the end of a cycle
   marks_waiting_ = 0;
   marks_seen_ = replica_.marks();
+  // A new partition has seen all of its entries, and so needs no first cycle.
+  recent_.follow(machine().recent_marks());
+  std::vector<cluster::MarkRow> rows;
+  if (raft::Index through = partition_.applied; recent_.next(0, 1, through, rows) && rows.empty()) settled_through(through);
 }
 
 void IndexFeeder::observe() {
@@ -180,13 +189,16 @@ std::chrono::milliseconds IndexFeeder::injected_lag() const {
   return services_.index_lag ? services_.index_lag(partition_.table->name) : std::chrono::milliseconds(0);
 }
 
-UpkeepTime IndexFeeder::due(UpkeepTime now) const {
+UpkeepTime IndexFeeder::due(UpkeepTime now) const { return std::min(marks_due(now), deletions_due_); }
+
+UpkeepTime IndexFeeder::marks_due(UpkeepTime now) const {
   // The machine knows of marks before the store has them.
   if (oldest_mark() == kNeverDue || has_settled(partition_.applied)) return kNeverDue;
   return std::min(oldest_mark() + injected_lag(), now + kUpkeepInterval);  // the fault may be cleared at any time
 }
 
 void IndexFeeder::feed(StepDone done) {
+  if (const UpkeepTime now = UpkeepClock::now(); marks_due(now) > now) return delete_marks({}, true, done);
   MarksToFeed marks{cursor_, {}};
   if (cursor_.empty()) {
     cycle_applied_ = partition_.applied;
@@ -238,8 +250,15 @@ void IndexFeeder::fed(FeedOutcome outcome, const StepDone& done) {
 
 void IndexFeeder::delete_marks(std::vector<model::RowWrite> deletions, bool ok, const StepDone& done) {
   const size_t count = deletions.size();
-  if (count == 0) return done(ok);
-  write_rows(std::move(deletions), [this, count, ok, done](bool written) {
+  std::ranges::move(deletions, std::back_inserter(deletions_));
+  if (deletions_.empty()) return done(ok);
+  const UpkeepTime now = UpkeepClock::now();
+  deletions_due_ = std::min(deletions_due_, now + kDeletionDelayMax);
+  if (unindexed() == 0 && deletions_.size() < kDeletedTogetherMin && now < deletions_due_) return done(ok);
+  deletions_due_ = kNeverDue;
+  // The partition may have split since. The other half deletes its own marks.
+  std::erase_if(deletions_, [this](const model::RowWrite& row) { return !replica_.applied_state().range.contains(row.key); });
+  write_rows(std::exchange(deletions_, {}), [this, count, ok, done](bool written) {
     if (written) {
       marks_waiting_ -= std::min<uint64_t>(count, marks_waiting_);
     } else {

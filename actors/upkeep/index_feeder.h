@@ -10,6 +10,7 @@
 #include <deque>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "actors/upkeep/upkeep_task.h"
 #include "cluster/items/recent_marks.h"
@@ -46,7 +47,7 @@ class IndexFeeder : public UpkeepTask {
   UpkeepTime oldest_mark() const;
 
   UpkeepTime due(UpkeepTime now) const;
-  // Sends the next marks.
+  // Sends the next marks, or deletes those that are settled.
   void feed(StepDone done);
   bool is_stalled() const { return offered_through_ > clean_through_; }
   // Whether the feed is stalled, and has marks for offer_new_marks().
@@ -56,6 +57,7 @@ class IndexFeeder : public UpkeepTask {
   bool take_cycle_end() { return std::exchange(cycle_ended_, false); }
 
  private:
+  UpkeepTime marks_due(UpkeepTime now) const;
   void fed(FeedOutcome outcome, const StepDone& done);
   void delete_marks(std::vector<model::RowWrite> deletions, bool ok, const StepDone& done);
   void marked(raft::Index index);
@@ -71,7 +73,9 @@ class IndexFeeder : public UpkeepTask {
   std::string cursor_;               // where in the marks the cycle goes on; empty: it begins
   raft::Index cycle_applied_ = 0;    // as of the cycle's first step
   bool cycle_clean_ = true;
-  bool cycle_ended_ = false;  // since take_cycle_end()
+  bool cycle_ended_ = false;                // since take_cycle_end()
+  std::vector<model::RowWrite> deletions_;  // of settled marks. They wait for more, at most until deletions_due_
+  UpkeepTime deletions_due_ = kNeverDue;
   // When marks were left, the oldest first: of each moment the newest entry. None up to clean_through_.
   std::deque<std::pair<raft::Index, UpkeepTime>> mark_times_;
   std::deque<std::pair<AwaitIndexes, UpkeepTime>> held_;  // with their deadlines, in order

@@ -202,6 +202,25 @@ def test_items_that_cannot_be_in_a_new_index_are_counted(own_server, tmp_path):
     assert server.metric("stator_index_marks_waiting") == 0
 
 
+def test_the_marks_of_single_writes_are_deleted_together(own_server, tmp_path):
+    """A put takes one log entry for its item, and one for its index. Few puts are slow enough to need a third."""
+    server = own_server(data_dir=tmp_path / "data")
+    client = server.client()
+    table = create(client)
+
+    def entries():
+        return server.metric("stator_log_batch_entries_sum")
+
+    client.put_item(TableName=table, Item=item("first", "g", 0))
+    before = entries()
+    client.put_item(TableName=table, Item=item("second", "g", 0))
+    wait_until(lambda: entries() >= before + 3, "the marks are deleted without a further write")
+    before = entries()
+    for number in range(100):
+        client.put_item(TableName=table, Item=item(f"p{number}", "g", number))
+    assert entries() - before < 290
+
+
 def test_a_build_under_load_goes_on_after_a_kill(own_server, tmp_path):
     """Beside clients a build starts at a moderate rate, so it is often still reading when the process dies."""
     server = own_server(data_dir=tmp_path / "data", args=["--dev"])
