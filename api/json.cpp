@@ -26,15 +26,6 @@ constexpr size_t kParserKeepBytes = 1024 * 1024;
 
 constexpr std::string_view kBase64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-constexpr std::array<int8_t, 256> make_base64_values() {
-  std::array<int8_t, 256> values{};
-  for (auto& value : values) value = -1;
-  for (size_t i = 0; i < kBase64.size(); ++i)
-    values[static_cast<uint8_t>(kBase64[i])] = static_cast<int8_t>(i);
-  return values;
-}
-constexpr std::array<int8_t, 256> kBase64Values = make_base64_values();
-
 // The blocks have a fixed size and the test has no branch or table, so that compilers use vector instructions.
 bool are_base64_digits(std::string_view text) {
   constexpr size_t kBlock = 64;
@@ -292,8 +283,8 @@ bool is_base64(std::string_view text) {
   const std::string_view digits = text.substr(0, text.size() - padding);
   if (!are_base64_digits(digits)) return false;
   // Bits that the padding cuts off must be zero, so that a byte string has one text.
-  const int cut_off = (1 << (2 * padding)) - 1;
-  return (kBase64Values[static_cast<uint8_t>(digits.back())] & cut_off) == 0;
+  const size_t cut_off = (size_t{1} << (2 * padding)) - 1;
+  return (kBase64.find(digits.back()) & cut_off) == 0;
 }
 
 std::string unbase64(std::string_view text) {

@@ -55,7 +55,7 @@ template <class Fill>
 void append_flat_message(std::string& out, size_t words, Fill&& fill) {
   WordBuffer buffer(words);
   std::memset(buffer.data(), 0, buffer.size_bytes());
-  capnp::MallocMessageBuilder builder(buffer.words());
+  capnp::FlatMessageBuilder builder(buffer.words());
   fill(builder);
   const auto segments = builder.getSegmentsForOutput();
   STATOR_ASSERT(segments.size() == 1 && segments[0].size() == words,

@@ -81,7 +81,7 @@ Number Number::from_int(int64_t value) {
   return out;
 }
 
-Result<Number, NumberError> Number::parse(std::string_view text) {
+[[gnu::flatten]] Result<Number, NumberError> Number::parse(std::string_view text) {
   if (text.empty()) return Failure(NumberError::kEmpty);
   if (ShortDecimal decimal = read_short_decimal(text); decimal.length == text.size()) {
     Number number;

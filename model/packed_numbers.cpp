@@ -51,7 +51,8 @@ bool PackedNumbers::is_valid() const {
   return true;
 }
 
-Number PackedNumbers::operator[](size_t index) const {
+// Flattened, so that the checks of a coefficient of 128 bits fall away.
+[[gnu::flatten]] Number PackedNumbers::operator[](size_t index) const {
   return *Number::from_parts(head(index) >= kPackedSignBit, coefficient(index),
                              head(index) % kPackedSignBit - kPackedExponentBias);
 }

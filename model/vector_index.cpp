@@ -126,7 +126,7 @@ std::optional<IndexKeyFailure> check_vector_attributes(const GlobalIndex& index,
   return std::nullopt;
 }
 
-AttributeValue pack_vector(const AttributeList& numbers) {
+[[gnu::flatten]] AttributeValue pack_vector(const AttributeList& numbers) {
   std::string bytes(numbers.size() * sizeof(float), '\0');
   for (size_t i = 0; i < numbers.size(); ++i) {
     const float component = *vector_component(*numbers[i].as_n());

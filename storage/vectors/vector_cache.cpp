@@ -19,6 +19,9 @@ constexpr size_t kVectorBytesPerStep = 4 * 1024 * 1024;
 constexpr std::chrono::minutes kLackOfFloatsReported{5};
 // A cache that only just fits may soon be coarse again, so it pauses before it reads all of its rows once more.
 constexpr std::chrono::minutes kTightRefiningPause{1};
+// So many vectors take a search a few milliseconds to compare one by one, and one core about ten seconds to link.
+constexpr uint64_t kDeferredVectorsMax = 100'000;
+constexpr std::chrono::minutes kSearchedFor{1};
 constexpr model::Backoff<std::chrono::seconds> kVectorLoadBackoff(std::chrono::seconds(5), std::chrono::hours(1));
 
 model::Failure<std::string> unreadable_vector(std::string_view why) {
@@ -73,6 +76,7 @@ void VectorCache::rows_applied(const ApplyBatch& batch) {
 }
 
 VectorCandidates VectorCache::search(const VectorSearch& search) const {
+  searched_until_.store(Clock::now() + kSearchedFor, std::memory_order_relaxed);
   const std::shared_lock reading(gate_);
   auto changed = searchable_ ? changed_.within(search.range) : std::nullopt;
   if (!changed) return {};
@@ -93,6 +97,7 @@ bool VectorCache::step() {
   const std::lock_guard stepping(step_gate_);
   if (vectors_ && !changed_.is_complete()) unload();
   take_import();
+  defers_graphs_ = false;
   Progress more = Clock::now() < next_load_ ? Progress(false) : advance();
   if (!more) {
     if (!std::exchange(failed_, true) && is_live()) services_.warn(name_ + " is searched on disk, because " + more.error());
@@ -147,6 +152,7 @@ VectorCache::Progress VectorCache::advance() {
     const std::lock_guard writing(gate_);
     vectors_->shrink_to(state->applied.range);
   }
+  if (!changed_.first(1).empty()) burst_until_ = Clock::now() + kVectorBurstGap;
   // Changes come first, because every search reads their rows.
   if (Progress more = read_rows(changed_, VectorPrecision::kBytes); !more || *more) return more;
   if (reload_from_) return load_rows();
@@ -253,7 +259,8 @@ bool VectorCache::extend_graphs() {
   }
   graphs_lack_memory_ = vectors_->needs_new_graphs();  // a worn graph needs wider searches
   const uint64_t before = vectors_->backlog();
-  if (before == 0) return false;
+  defers_graphs_ = before != 0 && should_defer_graphs();
+  if (before == 0 || defers_graphs_) return false;
   if (const uint64_t growth = vectors_->choose_graph(spare_bytes()); growth > spare_bytes()) {
     std::unique_lock writing(gate_);
     if (vectors_->cancel_renewals()) return true;
@@ -266,6 +273,14 @@ bool VectorCache::extend_graphs() {
   vectors_->change_graph(*services_.build_threads);
   unsaved_nodes_ += before > vectors_->backlog() ? before - vectors_->backlog() : 1;
   return true;
+}
+
+// While an index is being loaded and nobody searches it, its graphs help no client, and linking would slow those who are late.
+bool VectorCache::should_defer_graphs() const {
+  const Clock::time_point now = Clock::now();
+  return now < burst_until_ && now >= searched_until_.load(std::memory_order_relaxed) &&
+         vectors_->backlog() < kDeferredVectorsMax && services_.budget != nullptr &&
+         services_.budget->rate() < os::BackgroundRate::kInitial;
 }
 
 // The limit is the one at which codes become coarse, so a shortage in the past does not decide whether a cache fits.

@@ -7,6 +7,7 @@
 // One thread at a time calls step() and unload(), and only these change the vectors. Any thread may call the rest.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -31,6 +32,8 @@ class VectorCache {
 
   // Does a few milliseconds of work, except when it saves. Returns whether there is more.
   bool step();
+  // Whether the last step has left the graphs for later, in favour of a burst of writes. Step again after kVectorBurstGap.
+  bool defers_graphs() const { return defers_graphs_; }
   // Saves the graphs and frees the memory.
   void unload();
 
@@ -56,6 +59,7 @@ class VectorCache {
   Progress load_rows();
   void restore_graphs();
   bool extend_graphs();
+  bool should_defer_graphs() const;
   bool start_refining();
   Progress read_floats();
 
@@ -88,6 +92,7 @@ class VectorCache {
   mutable os::ReadWriteGate gate_;
   std::unique_ptr<PartitionVectors> vectors_;
   bool searchable_ = false;
+  mutable std::atomic<Clock::time_point> searched_until_{};  // until then, it counts as in use
 
   // Steps wait here for an export. At gate_ they would hold all searches back meanwhile.
   mutable os::ReadWriteGate step_gate_;
@@ -103,6 +108,8 @@ class VectorCache {
   bool has_coarse_codes_ = false;
   Clock::time_point next_tight_refining_;
   bool graphs_lack_memory_ = false;
+  Clock::time_point burst_until_;
+  bool defers_graphs_ = false;
   Clock::time_point floats_lack_memory_until_;
   bool warned_of_memory_ = false;
   std::optional<std::string> reload_from_;  // while rows are read again to replace coarse codes

@@ -163,6 +163,7 @@ void VectorCaches::step_next() {
     }
   }
   slot.scheduled = false;
+  if (!ends && slot.cache->defers_graphs()) next_check_ = std::min(next_check_, Clock::now() + kVectorBurstGap);
   if (ends && slot.keeper.expired()) {
     slots_.erase(id);
   } else if (more || slot.woken) {

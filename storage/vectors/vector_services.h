@@ -20,6 +20,8 @@ namespace stator::storage {
 
 // Every cache gets a step this often, also without a write.
 inline constexpr std::chrono::seconds kVectorCheckInterval{2};
+// A burst of writes has ended after this time without one.
+inline constexpr std::chrono::milliseconds kVectorBurstGap{200};
 
 struct VectorServices {
   VectorOptions options;

@@ -84,6 +84,25 @@ TEST(NumberParse, RefusesWhatIsNoNumber) {
   EXPECT_EQ(Number::parse(std::string_view("1\0", 2)).error(), NumberError::kSyntax);
 }
 
+// Decimals are read eight at a time. With a plus sign, all digits are read one by one.
+TEST(NumberParse, ReadsBlocksOfDecimalsLikeSingleDigits) {
+  for (const std::string whole : {"0", "7", "1844", "184467440736", "184467440737", "184467440738"}) {
+    for (const std::string decimals : {"0955161509551615095516150", "9999999999999999999999999", "0000000001234567890123450"}) {
+      for (size_t length = 0; length <= decimals.size(); ++length) {
+        const std::string text = whole + "." + decimals.substr(0, length);
+        EXPECT_EQ(n(text), n("+" + text)) << text;
+      }
+    }
+  }
+  for (size_t place = 2; place < 18; ++place) {
+    for (int byte = 0; byte < 256; ++byte) {
+      std::string text = "0.0000000000000001";
+      text[place] = static_cast<char>(byte);
+      EXPECT_EQ(Number::parse(text).ok(), Number::parse("+" + text).ok()) << place << " " << byte;
+    }
+  }
+}
+
 TEST(NumberParse, BoundsDigitsAndMagnitude) {
   EXPECT_EQ(Number::parse("1" + kNines38).error(), NumberError::kTooManyDigits);
   EXPECT_EQ(Number::parse("1" + std::string(37, '0') + "1").error(), NumberError::kTooManyDigits);

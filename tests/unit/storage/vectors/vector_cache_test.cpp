@@ -63,15 +63,36 @@ class VectorCacheTest : public testing::Test, protected StorageObserver {
   PartitionState state_ = state_of(address(1, 11), *store_->items().allocate_space(), 0);
   std::vector<std::string> warnings_;
   int repairs_ = 0;
+  os::BackgroundBudget budget_;
   VectorServices services_{{.graph_min = 100},
                            store_->items(),
                            {store_->folder(), *this},
                            [](uint64_t) { return true; },
-                           [this](const std::string& warning) { warnings_.push_back(warning); }};
+                           [this](const std::string& warning) { warnings_.push_back(warning); },
+                           &budget_};
   VectorTotals totals_;
   model::Table table_;
   std::optional<VectorCache> cache_;
 };
+
+TEST_F(VectorCacheTest, DefersGraphsOnlyWhileClientsAreLateAndWriteAndNobodySearches) {
+  const auto backlog_after_write = [this](int number) {
+    write("k" + std::to_string(number), number);
+    settle();
+    return totals_.backlog.load();
+  };
+  EXPECT_EQ(backlog_after_write(1000), 0U);
+  budget_.update({.late = 100, .all = 100});
+  budget_.update({.late = 100, .all = 100});
+  EXPECT_EQ(backlog_after_write(1001), 1U);
+  EXPECT_TRUE(cache_->defers_graphs());
+  std::this_thread::sleep_for(kVectorBurstGap);
+  settle();
+  EXPECT_EQ(totals_.backlog, 0U);
+  EXPECT_EQ(backlog_after_write(1002), 1U);
+  EXPECT_EQ(nearest(1002), (KeySet{"k1001", "k1002"}));
+  EXPECT_EQ(backlog_after_write(1003), 0U);
+}
 
 TEST_F(VectorCacheTest, ProposesChangedRowsUntilItHasReadThem) {
   EXPECT_EQ(nearest(0), KeySet{"disk"});
