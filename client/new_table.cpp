@@ -35,9 +35,7 @@ model::Result<void, std::string> create_missing_table(ClusterApi& client, const 
   const auto response = client.call("CreateTable", create_table_request(table, description, protects_from_deletion));
   // An attempt whose response was lost may have created it.
   if (!response && response.error().type != "ResourceInUseException") return model::Failure(error_text(response.error()));
-  constexpr std::chrono::milliseconds kPoll{200};
-  // The real service takes some seconds.
-  const os::Retry retry({kPoll, kPoll}, {}, std::chrono::minutes(2));
+  const os::Retry retry(kStatusPolls, {}, std::chrono::minutes(2));
   // DynamoDB may not find a new table at once. The client has already retried any other error, or has been cancelled.
   const auto has_ended = [](const DescribedTable& one) {
     return one ? is_active(one) : one.error().type != "ResourceNotFoundException";

@@ -37,6 +37,9 @@ TableDescription read_table_description(const std::string& answer);
 
 DescribedTable describe_table(ClusterApi& client, const std::string& table);
 
+// The pauses between two looks at a table or a backup. Stator is usually done within milliseconds, and DynamoDB within seconds.
+inline constexpr model::Backoff<> kStatusPolls{std::chrono::milliseconds(5), std::chrono::milliseconds(200)};
+
 // Describes the table until `done` accepts the description or the error, or until `retry` gives up. Returns the last result.
 // Meanwhile it reports what the table waits for.
 DescribedTable await_table(ClusterApi& client, const std::string& table, os::Retry retry,

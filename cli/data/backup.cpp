@@ -9,7 +9,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <thread>
 
 #include "api/access/policy/timestamps.h"
 #include "api/json.h"
@@ -36,8 +35,6 @@ namespace {
 using api::ServiceError;
 using api::json::objects_field;
 using api::json::text_field;
-
-constexpr std::chrono::milliseconds kBackupPoll{200};
 
 int fail_with(const ServiceError& error) { return print_error(error.message); }
 
@@ -82,7 +79,7 @@ int create_backup(const BackupCommand& command, ServiceClient& client) {
   const auto answer = client.call("CreateBackup", object_of({{"TableName", command.table}, {"BackupName", command.name}}));
   if (!answer.ok()) return fail_with(answer.error());
   const std::string arn = text_in(*answer, {"BackupDetails", "BackupArn"});
-  while (true) {
+  for (os::Retry poll(client::kStatusPolls);; poll.wait()) {
     const auto described = client.call("DescribeBackup", object_of({{"BackupArn", arn}}));
     if (!described.ok()) return fail_with(described.error());
     if (text_in(*described, {"BackupDescription", "BackupDetails", "BackupStatus"}) == "AVAILABLE") {
@@ -91,7 +88,6 @@ int create_backup(const BackupCommand& command, ServiceClient& client) {
       return 0;
     }
     client.report_wait(backup_wait_reason(*described));
-    std::this_thread::sleep_for(kBackupPoll);
   }
 }
 
@@ -221,7 +217,7 @@ int restore_table(const BackupCommand& command, ServiceClient& client) {
     return print_error(answer.error().message + deleted_history_advice(command, backups) + backup_advice(command, backups));
   if (!answer.ok()) return fail_with(answer.error());
   const auto has_ended = [](const client::DescribedTable& table) { return !table.ok() || client::is_active(table); };
-  const auto table = client::await_table(client, command.table, os::Retry({kBackupPoll, kBackupPoll}), has_ended);
+  const auto table = client::await_table(client, command.table, os::Retry(client::kStatusPolls), has_ended);
   if (!table.ok()) return fail_with(table.error());
   if (from_backup) tell_if_key_was_replaced(command, client, table->json);
   return command.json ? print_json(table->json) : 0;

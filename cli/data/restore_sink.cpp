@@ -18,7 +18,6 @@ namespace {
 
 using SinkResult = model::Result<void, std::string>;
 
-constexpr std::chrono::milliseconds kTableStatusPoll{100};
 // A partition puts all writes that wait into one log entry, so more of them at once cost less each.
 constexpr size_t kRestoreConnections = 32;
 // From this many items on, global indexes are built afterwards. That spares each item a mark, which every replica writes and
@@ -109,7 +108,7 @@ class TableSink final : public ItemSink {
       const auto is_built = [](const auto& index) { return index.second == "ACTIVE"; };
       return !table || (is_active(table) && std::ranges::all_of(table->index_statuses, is_built));
     };
-    auto table = client::await_table(bulk_client_, table_.name, os::Retry({kTableStatusPoll, kTableStatusPoll}), has_ended);
+    auto table = client::await_table(bulk_client_, table_.name, os::Retry(client::kStatusPolls), has_ended);
     if (!table) return model::Failure("DescribeTable: " + table.error().message);
     return std::move(*table);
   }

@@ -71,8 +71,7 @@ int run_table_steps(const TableCommand& command, ServiceClient& client, const st
     }
     report(step->result);
     out.string(step->result);
-    const auto settled =
-        await_settled_table(client, command.table, os::Retry({std::chrono::milliseconds(5), std::chrono::milliseconds(200)}));
+    const auto settled = await_settled_table(client, command.table, os::Retry(client::kStatusPolls));
     if (!settled && settled.error().type != kMissingTableError) failure = settled.error().message;
   }
   if (steps->empty()) report("nothing to change");

@@ -67,7 +67,7 @@ void update_settings(client::ClusterApi& api, const TableDefinition& table, cons
   for (const std::string& text : differences.other) observer.warn(table.name, text);
   if (differences.steps.empty()) return;
 
-  const os::Retry retry({std::chrono::milliseconds(5), std::chrono::milliseconds(200)}, target.stop, target.index_timeout);
+  const os::Retry retry(client::kStatusPolls, target.stop, target.index_timeout);
   for (const TableStep& step : differences.steps) {
     (void)await_settled_table(api, table.name, retry);  // if the table is still busy, the refusal says so
     if (const auto done = api.call(step.operation, step.request)) {
