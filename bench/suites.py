@@ -2,6 +2,7 @@
 """What a test suite pays: a reset beside a small and a large seed, and parallel workers on one server with --database-per-key.
 
     deploy/python bench/suites.py
+    deploy/python bench/suites.py --runners     whole suites under pytest, vitest and jest, whose tests make one write
 
 A test makes five writes to a seeded table with two global indexes. The two servers take turns, so other load affects both alike.
 """
@@ -16,7 +17,7 @@ import statistics
 import time
 from collections.abc import Iterator
 
-from comparison import data, shared
+from comparison import data, shared, suite_runners
 from comparison.process import Process, run_script
 
 SEEDS = (50, 50_000)
@@ -24,6 +25,7 @@ WORKERS = 16
 WORKER_SEED = 5_000
 TESTS = 200
 WORKER_TESTS = 20
+RUNNER_TESTS = 50
 INDEXED = ("kind", "code")
 TABLE = {
     "TableName": "Products",
@@ -37,15 +39,19 @@ TABLE = {
 }
 
 
+def write_seed(project: pathlib.Path, items: int) -> None:
+    project.mkdir(exist_ok=True)
+    (project / "table.json").write_text(json.dumps(TABLE))
+    rows = ({"pk": f"p{key}", "kind": f"k{key % 7}", "code": f"c{key}", "text": "x" * 200} for key in range(items))
+    (project / "Products.jsonl").write_text("\n".join(map(json.dumps, rows)))
+
+
 @contextlib.contextmanager
 def seeded_server(binary: pathlib.Path, items: int, *flags: str) -> Iterator[tuple[Process, data.Caller, data.Caller]]:
     """Yields the process, and callers of its API and its admin port."""
     with shared.scratch_folder() as folder:
         project, log = folder / "project", folder / "log"
-        project.mkdir()
-        (project / "table.json").write_text(json.dumps(TABLE))
-        rows = ({"pk": f"p{key}", "kind": f"k{key % 7}", "code": f"c{key}", "text": "x" * 200} for key in range(items))
-        (project / "Products.jsonl").write_text("\n".join(map(json.dumps, rows)))
+        write_seed(project, items)
         port, admin_port = shared.free_port(), shared.free_port()
         ports = [f"--port={port}", f"--admin-port={admin_port}"]
         process = Process([str(binary), "serve", "--in-memory", "--dev", f"--init={project}", *ports, *flags], log)
@@ -97,10 +103,26 @@ def measure_workers(binary: pathlib.Path, items: int) -> None:
     print(f"{WORKERS} workers, {items:,} items: first tests {first:.2f} s, {WORKERS * WORKER_TESTS:,} more {rest:.1f} s, {memory:.0f} MB")
 
 
+def measure_runners(binary: pathlib.Path) -> None:
+    with shared.scratch_folder() as folder:
+        project = suite_runners.Project(folder, binary)
+        for items in (SEEDS[0], WORKER_SEED):
+            write_seed(project.seed, items)
+            for runner in suite_runners.RUNNERS:
+                project.seconds_of(runner, 1)  # fills the runner's caches
+                one, many = (project.seconds_of(runner, tests) for tests in (1, 1 + RUNNER_TESTS))
+                print(f"{runner}, {items:,} items: one test {one:.2f} s, each further one {1000 * (many - one) / RUNNER_TESTS:.0f} ms", flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--binary", type=pathlib.Path, default=shared.BINARY, help="the server to measure")
-    binary = parser.parse_args().binary
+    parser.add_argument("--runners", action="store_true", help="time the Python and npm packages instead")
+    chosen = parser.parse_args()
+    binary = chosen.binary.resolve()
+    if chosen.runners:
+        measure_runners(binary)
+        return
     measure_resets(binary)
     for items in (SEEDS[0], WORKER_SEED):
         measure_workers(binary, items)

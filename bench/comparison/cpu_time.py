@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator
 
 from comparison import data, orders, peers, tables
-from comparison.peers import Peer, Server
+from comparison.peers import Server
 from comparison.process import Failed, processor_ms, say
 from comparison.request_shapes import SHAPES, Step, Subject
 from comparison.results import Raw
@@ -23,17 +23,6 @@ STEPS_MIN = 2
 AFTERMATH_S = 0.01  # for work that follows a response, such as updating indexes
 PUBLISHED_LEADS = 5
 STORAGES = ("on disk", "in memory")
-# The option that names a server's data on disk, and the words that replace it and its value.
-IN_MEMORY = {"--data-dir": ["--in-memory"], "--db-path": [], "-dbPath": ["-inMemory"]}
-
-
-def in_memory(peer: Peer) -> Peer:
-    def command(folder: pathlib.Path, port: int) -> list[str]:
-        words = peer.command(folder, port)
-        at = next(place for place, word in enumerate(words) if word in IN_MEMORY)
-        return [*words[:at], *IN_MEMORY[words[at]], *words[at + 2 :]]
-
-    return dataclasses.replace(peer, command=command)
 
 
 @dataclasses.dataclass
@@ -78,7 +67,7 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list
             on_disk.append(peer)
         except Failed as failure:
             reasons.append(f"{peer.title}: {failure}")
-    for storage, kinds in zip(STORAGES, (on_disk, map(in_memory, on_disk)), strict=True):
+    for storage, kinds in zip(STORAGES, (on_disk, map(peers.in_memory, on_disk)), strict=True):
         with contextlib.ExitStack() as stack:
             servers = []
             for peer in kinds:
@@ -117,7 +106,7 @@ def text(raw: Raw) -> str:
         return "A lead needs Stator and another server."
 
     def row(lead: Lead) -> list[str]:
-        name = "Baseline" if lead.best_name == orders.BASELINE else peers.described(lead.best_name).title
+        name = orders.BASELINE.capitalize() if lead.best_name == orders.BASELINE else peers.described(lead.best_name).title
         return [lead.title, tables.number(lead.ours), f"{tables.number(lead.best)} ({name})", tables.number(lead.times)]
 
     return (

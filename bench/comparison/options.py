@@ -91,7 +91,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
         "large": "puts, gets and a start after a kill, with a table of --items items of 1 KB [500000]",
         "application": "puts to a table with two global indexes, a stream, recovery and a trigger, on three processes",
         "patterns": "a job queue, a leaderboard and five more access patterns, as their history grows; 4 minutes",
-        "cpu_time": "the CPU time of all kinds of requests, small and large, on disk and in memory; 5 minutes",
+        "cpu_time": "the CPU time of all kinds of requests, small and large, on disk and in memory; 7 minutes",
         "scale": "Stator alone, with more items, tables, partitions and threads",
         "beyond_memory": "a table that grows to --items items [10000000] under a memory limit, beside etcd and RocksDB's db_bench; needs root",
         "redraw": "measure nothing; write the docs from bench/results",

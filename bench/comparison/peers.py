@@ -160,6 +160,19 @@ def known(binary: pathlib.Path, flags: Sequence[str] = ()) -> dict[str, Peer]:
     return {peer.name: peer for peer in peers}
 
 
+def in_memory(peer: Peer) -> Peer:
+    """The same server without a disk. Takes Stator, Dynoxide, or DynamoDB Local on disk."""
+    # The option that names a server's data on disk, and the words that replace it and its value.
+    replacements = {"--data-dir": ["--in-memory"], "--db-path": [], "-dbPath": ["-inMemory"]}
+
+    def command(folder: pathlib.Path, port: int) -> list[str]:
+        words = peer.command(folder, port)
+        at = next(place for place, word in enumerate(words) if word in replacements)
+        return [*words[:at], *replacements[words[at]], *words[at + 2 :]]
+
+    return dataclasses.replace(peer, keeps=IN_MEMORY, command=command)
+
+
 def described(name: str) -> Peer:
     """For its title and how it keeps writes."""
     return known(shared.BINARY)[name]

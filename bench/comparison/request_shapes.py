@@ -93,6 +93,8 @@ LARGE_ITEMS: dict[str, Attributes] = {
     "a list of 1,536 numbers": lambda subject: {"body": {"L": [subject.number() for _ in range(1536)]}},
     "3,000 attributes": lambda subject: {subject.word(): subject.number() for _ in range(3000)},
     "a nested document": lambda subject: {"body": subject.tree(7)},
+    "2,000 numbers of 38 digits": lambda subject: {"body": {"L": [{"N": f"{subject.chance.randrange(10**38)}e-19"} for _ in range(2000)]}},
+    "a text of 300 KB in Japanese": lambda subject: {"body": subject.text(100_000, "あいうえお漢字表")},
 }
 
 
@@ -137,18 +139,30 @@ def long_update(subject: Subject) -> Step:
     return subject.on_table("UpdateItem", fields_of, 10)
 
 
+def update_of(attributes: Attributes, expression: str, value: Callable[[int], Json], **more: object) -> Prepare:
+    """Each of the ten values is the :v of one request, and all go to one item."""
+
+    def prepare(subject: Subject) -> Step:
+        subject.create()
+        subject.fill([key(0) | attributes(subject)])
+        fields = {"Key": key(0), "UpdateExpression": expression, **more}
+        return subject.on_table("UpdateItem", lambda number: fields | {"ExpressionAttributeValues": {":v": value(number)}}, 10)
+
+    return prepare
+
+
 def put_and_delete(subject: Subject) -> Step:
     put_one, delete_one = put(record)(subject), subject.on_table("DeleteItem", lambda number: {"Key": key(number % (KEYS // 2))})
     return lambda number: (put_one(number), delete_one(number))
 
 
-def batch_write(attributes: Attributes) -> Prepare:
+def batch_write(attributes: Attributes, *, indexes: int = 0) -> Prepare:
     def prepare(subject: Subject) -> Step:
         def fields_of(number: int) -> Json:
             items = [key(place, number % 2) | attributes(subject) for place in range(work.BATCH)]
             return {"RequestItems": {subject.name: [{"PutRequest": {"Item": item}} for item in items]}}
 
-        subject.create()
+        subject.create(indexes=indexes)
         return subject.repeat("BatchWriteItem", fields_of, 4)
 
     return prepare
@@ -178,6 +192,9 @@ def transaction(operation: str, action: str, count: int, fields_of: Callable[[in
 SELECT = "SELECT * FROM \"{}\" WHERE pk = 'key{}' AND sk = '000000'"
 SELECT_SOME = "SELECT title FROM \"{}\" WHERE pk = 'key{}' AND price > 0"
 UPDATE = "UPDATE \"{}\" SET price = price + 1 WHERE pk = 'key{}' AND sk = '000000'"
+SELECT_IN = 'SELECT * FROM "{}" WHERE pk IN [' + ", ".join(f"'key{number}'" for number in range(KEYS)) + "]"
+UPDATE_LONG = 'UPDATE "{}" SET body = [' + ", ".join(f"<<{number}, -1>>" for number in range(500)) + "] WHERE pk = 'key{}' AND sk = '000000'"
+MANY_WORDS = {f":w{number}": {"S": f"word{number}"} for number in range(100)}
 
 
 def statement(text: str, variants: int = KEYS) -> Prepare:
@@ -231,9 +248,17 @@ SHAPES: dict[str, Prepare] = {
     **{f"GetItem, {title}": get(attributes, 2) for title, attributes in LARGE_ITEMS.items()},
     "UpdateItem with a condition": on_records(lambda subject: subject.on_table("UpdateItem", change)),
     "UpdateItem, 200 attributes": on_records(long_update),
+    "UpdateItem, a number in an item of 300 KB": update_of(LARGE_ITEMS["a text of 300 KB"], "ADD price :v", lambda _: {"N": "1"}),
+    "UpdateItem, an element of a list of 1,536": update_of(
+        LARGE_ITEMS["a list of 1,536 numbers"], "SET body[700] = :v", lambda number: {"N": str(number)}, ReturnValues="ALL_NEW"
+    ),
+    "UpdateItem, a set of 5,000 strings": update_of(
+        LARGE_ITEMS["a set of 5,000 strings"], "ADD body :v SET newest = :v", lambda number: {"SS": [f"tag{number}"]}
+    ),
     "PutItem and DeleteItem": put_and_delete,
     "BatchWriteItem, 25 items": batch_write(record),
     "BatchWriteItem, 25 lists of 384 numbers": batch_write(lambda subject: {"body": {"L": [subject.number() for _ in range(384)]}}),
+    "BatchWriteItem, 25 items, two indexes": batch_write(record, indexes=2),
     "BatchGetItem, 100 items": on_records(batch_get, 100),
     "Query, newest 10": on_records(query("pk", "key0", Limit=10, ScanIndexForward=False), 1, 100),
     "Query, 1,000 items": on_records(query("pk", "key0"), 1, 1000),
@@ -242,16 +267,23 @@ SHAPES: dict[str, Prepare] = {
     "Scan, 1,000 items": on_records(scan(), 1000),
     "Scan, 1,000 items, counted": on_records(scan(Select="COUNT"), 1000),
     "Scan, 1,000 items, projected": on_records(scan(ProjectionExpression="pk, price"), 1000),
+    "Scan, 1,000 items, IN of 100 values": on_records(
+        scan(FilterExpression=f"title IN ({', '.join(MANY_WORDS)})", ExpressionAttributeValues=MANY_WORDS), 1000
+    ),
+    "Scan, a segment of 1,000 items": on_records(scan(Segment=3, TotalSegments=8), 1000),
     "TransactWriteItems, 2 updates": on_records(transaction("TransactWriteItems", "Update", 2, change)),
     "TransactWriteItems, 100 updates": on_records(transaction("TransactWriteItems", "Update", 100, change), 100),
     "TransactGetItems, 100 items": on_records(transaction("TransactGetItems", "Get", 100, lambda number: {"Key": key(number)}), 100),
     "PartiQL, SELECT of an item": on_records(statement(SELECT)),
     "PartiQL, SELECT among 1,000 items": on_records(statement(SELECT_SOME, 1), 1, 1000),
+    "PartiQL, SELECT of 50 keys": on_records(statement(SELECT_IN, 1)),
+    "PartiQL, UPDATE with a literal of 6 KB": on_records(statement(UPDATE_LONG)),
     "PartiQL, UPDATE": on_records(statement(UPDATE)),
     "PartiQL, a batch of 25 SELECTs": on_records(statements("BatchExecuteStatement", "Statements", SELECT, 25)),
     "PartiQL, a transaction of 100 updates": on_records(statements("ExecuteTransaction", "TransactStatements", UPDATE, 100), 100),
     "GetRecords, 100 records": stream_records,
     "DescribeTable": on_records(lambda subject: subject.on_table("DescribeTable", lambda _: {}, 1)),
+    "DescribeTimeToLive": on_records(lambda subject: subject.on_table("DescribeTimeToLive", lambda _: {}, 1)),
     "ListTables": lambda subject: subject.repeat("ListTables", lambda _: {}, 1),
     "A test's table: create, 5 puts, Scan, delete": table_of_a_test(0),
     "A test's table with two indexes": table_of_a_test(2),
