@@ -2,7 +2,7 @@
 # how the layering is kept (docs/internals/architecture.md). model, api, raft and cluster link neither CAF nor Asio nor LevelDB.
 cmake_minimum_required(VERSION 4.4)
 include(cmake/MissingPackages.cmake)
-project(stator VERSION 0.2.0 LANGUAGES C CXX)
+project(stator VERSION 0.3.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 
