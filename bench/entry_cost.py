@@ -16,7 +16,13 @@ import subprocess
 import time
 
 from comparison import data, in_turns, shared, work
-from comparison.callgrind import TIMEOUT_S, CountedServer, Counts, read_profile, send_in_rounds
+from comparison.callgrind import (
+    TIMEOUT_S,
+    CountedServer,
+    Counts,
+    read_profile,
+    send_in_rounds,
+)
 from comparison.process import Failed, run_script
 
 NODES = 3

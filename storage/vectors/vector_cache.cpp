@@ -19,8 +19,9 @@ constexpr size_t kVectorBytesPerStep = 4 * 1024 * 1024;
 constexpr std::chrono::minutes kLackOfFloatsReported{5};
 // A cache that only just fits may soon be coarse again, so it pauses before it reads all of its rows once more.
 constexpr std::chrono::minutes kTightRefiningPause{1};
-// So many vectors take a search a few milliseconds to compare one by one, and one core about ten seconds to link.
+// Up to both limits, a search needs only a few milliseconds to compare the vectors one by one.
 constexpr uint64_t kDeferredVectorsMax = 100'000;
+constexpr uint64_t kDeferredComponentsMax = 50'000'000;
 constexpr std::chrono::minutes kSearchedFor{1};
 constexpr model::Backoff<std::chrono::seconds> kVectorLoadBackoff(std::chrono::seconds(5), std::chrono::hours(1));
 
@@ -259,8 +260,7 @@ bool VectorCache::extend_graphs() {
   }
   graphs_lack_memory_ = vectors_->needs_new_graphs();  // a worn graph needs wider searches
   const uint64_t before = vectors_->backlog();
-  defers_graphs_ = before != 0 && should_defer_graphs();
-  if (before == 0 || defers_graphs_) return false;
+  if (before == 0) return false;
   if (const uint64_t growth = vectors_->choose_graph(spare_bytes()); growth > spare_bytes()) {
     std::unique_lock writing(gate_);
     if (vectors_->cancel_renewals()) return true;
@@ -268,6 +268,8 @@ bool VectorCache::extend_graphs() {
     graphs_lack_memory_ = true;
     return make_room(growth);
   }
+  defers_graphs_ = should_defer_graphs();
+  if (defers_graphs_) return false;
   vectors_->prepare_graph(*services_.build_threads);
   const std::lock_guard writing(gate_);
   vectors_->change_graph(*services_.build_threads);
@@ -276,11 +278,12 @@ bool VectorCache::extend_graphs() {
 }
 
 // While an index is being loaded and nobody searches it, its graphs help no client, and linking would slow those who are late.
+// Where memory is short, the vectors would meanwhile take what the graphs need.
 bool VectorCache::should_defer_graphs() const {
   const Clock::time_point now = Clock::now();
-  return now < burst_until_ && now >= searched_until_.load(std::memory_order_relaxed) &&
-         vectors_->backlog() < kDeferredVectorsMax && services_.budget != nullptr &&
-         services_.budget->rate() < os::BackgroundRate::kInitial;
+  if (now >= burst_until_ || now < searched_until_.load(std::memory_order_relaxed) || !fits_refined()) return false;
+  if (vectors_->backlog() >= std::min(kDeferredVectorsMax, kDeferredComponentsMax / index_.vector->dimensions)) return false;
+  return services_.budget != nullptr && services_.budget->rate() < os::BackgroundRate::kInitial;
 }
 
 // The limit is the one at which codes become coarse, so a shortage in the past does not decide whether a cache fits.

@@ -82,8 +82,7 @@ TEST_F(VectorCacheTest, DefersGraphsOnlyWhileClientsAreLateAndWriteAndNobodySear
     return totals_.backlog.load();
   };
   EXPECT_EQ(backlog_after_write(1000), 0U);
-  budget_.update({.late = 100, .all = 100});
-  budget_.update({.late = 100, .all = 100});
+  for (int period = 0; period < 20; ++period) budget_.update({.late = 100, .all = 100});
   EXPECT_EQ(backlog_after_write(1001), 1U);
   EXPECT_TRUE(cache_->defers_graphs());
   std::this_thread::sleep_for(kVectorBurstGap);
