@@ -2,13 +2,15 @@
 
     deploy/python bench/entry_cost.py [--binary build/release/stator] [--profiles FOLDER]
 
-One node gets a put for each of the tables that it leads, all at once, so each put has an entry of its own, as on a table of many
-partitions. Then it gets as many puts for one table, which share entries. What an idle node does in the same time is subtracted.
+The leader first gets one put at a time, so each has an entry of its own, as on a table of many partitions. Then it gets many at
+once, which share entries. What an idle node does in the same time is subtracted. Heartbeats remain, so the counts
+vary by about a sixth.
 """
 
 import argparse
 import contextlib
 import dataclasses
+import itertools
 import json
 import pathlib
 import shutil
@@ -26,8 +28,10 @@ from comparison.callgrind import (
 from comparison.process import Failed, run_script
 
 NODES = 3
-TABLES = 36
-WARM_UP_ROUNDS, ROUNDS = 10, 100
+WARM_UP_PUTS, PUTS = 64, 640
+AT_ONCE = {"own": 1, "shared": 32}
+ATTEMPTS = 4
+EVALUATION = "stator::cluster::ItemMachine::evaluate"
 CALLS = {"turns": "stator::actors::ReplicaDriver::drain", "Raft messages": "stator::raft::Node::step"}
 
 
@@ -43,9 +47,11 @@ class Nodes:
             raise Failed(f"stator cluster {words[0]}: {done.stderr.strip()}")
         return done.stdout
 
-    def led_by_first(self) -> list[str]:
+    def leader(self) -> CountedServer:
         tables = json.loads(self.command("status", "--output", "json"))["tables"]
-        return [table["name"] for table in tables if table["name"].startswith(in_turns.TABLE) and table["partitions"][0]["leader"] == 1]
+        if (number := next(table["partitions"][0]["leader"] for table in tables if table["name"] == in_turns.TABLE)) is None:
+            raise Failed("the table has no leader; run it again on a quieter machine")
+        return self.servers[int(number) - 1]
 
 
 def start(binary: pathlib.Path, folder: pathlib.Path, stack: contextlib.ExitStack) -> Nodes:
@@ -58,40 +64,41 @@ def start(binary: pathlib.Path, folder: pathlib.Path, stack: contextlib.ExitStac
     for server in nodes.servers:
         server.process.wait_for(server.listens)
     nodes.command("init")
-    caller = data.Caller(nodes.servers[0].port)
-    for number in range(TABLES):
-        data.create(caller, f"{in_turns.TABLE}-{number}")
+    data.create(data.Caller(nodes.servers[0].port), in_turns.TABLE)
     return nodes
 
 
-def put(server: CountedServer, tables: list[str], rounds: range) -> None:
-    template = in_turns.PUTS[0]
-    texts = [dataclasses.replace(template, body=template.body.replace(in_turns.TABLE, table)).text(server.port) for table in tables]
-    requests = ([work.filled_in(text, number * len(texts) + place, number) for place, text in enumerate(texts)] for number in rounds)
-    send_in_rounds(server.port, len(texts), requests)
+def put(server: CountedServer, keys: range, at_once: int) -> None:
+    requests = (work.filled_in(in_turns.PUTS[0].text(server.port), key, key) for key in keys)
+    send_in_rounds(server.port, at_once, itertools.batched(requests, at_once, strict=True))
 
 
 def figures_of(counts: Counts) -> list[int]:
-    return [counts.instructions, counts.allocations, counts.system_calls, *map(counts.calls_of, CALLS.values())]
+    return [counts.instructions, counts.allocations, *map(counts.calls_of, CALLS.values())]
 
 
-def measure(nodes: Nodes, title: str, tables: list[str], first_round: int, profiles: pathlib.Path | None) -> None:
-    roles = dict(zip(("leader", "follower"), nodes.servers, strict=False))
+def measure(nodes: Nodes, title: str, keys: range, profiles: pathlib.Path | None) -> bool:
+    """Prints two rows, unless the leader changes. Valgrind can pause a node for long enough."""
+    leader = nodes.leader()
+    roles = {"leader": leader, "follower": next(server for server in nodes.servers if server is not leader)}
     for server in roles.values():
         server.begin()
     begun = time.monotonic()
-    put(nodes.servers[0], tables, range(first_round, first_round + ROUNDS))
+    put(leader, keys, AT_ONCE[title])
     seconds = time.monotonic() - begun
     busy = [server.end() for server in roles.values()]
     time.sleep(seconds)
     idle = [server.end() for server in roles.values()]
+    if read_profile(busy[0]).calls_of(EVALUATION) != len(keys):
+        return False
     for role, with_puts, without in zip(roles, busy, idle, strict=True):
         pairs = zip(figures_of(read_profile(with_puts)), figures_of(read_profile(without)), strict=True)
-        instructions, *others = ((more - less) / (ROUNDS * len(tables)) for more, less in pairs)
+        instructions, *others = ((more - less) / len(keys) for more, less in pairs)
         print(f"| {title} | {role} | {instructions:,.0f} |", *(f"{figure:.1f} |" for figure in others), flush=True)
         if profiles:
             profiles.mkdir(parents=True, exist_ok=True)
             shutil.copy(with_puts, profiles / f"{title}-{role}.callgrind")
+    return True
 
 
 def main() -> None:
@@ -104,15 +111,13 @@ def main() -> None:
         # Translating the code for the first time is slow enough to cause elections.
         for server in nodes.servers:
             server.begin()
-        put(nodes.servers[0], [f"{in_turns.TABLE}-{number}" for number in range(TABLES)], range(WARM_UP_ROUNDS))
-        if not (tables := nodes.led_by_first()):
-            raise Failed("the first node leads no table; run it again on a quieter machine")
-        columns = ["entries", "node", "instructions of a put", "allocations", "system calls", *CALLS]
-        print(f"{len(tables)} puts at once\n\n| {' | '.join(columns)} |\n{'|---' * len(columns)}|")
-        measure(nodes, "own", tables, WARM_UP_ROUNDS, options.profiles)
-        measure(nodes, "shared", tables[:1] * len(tables), WARM_UP_ROUNDS + ROUNDS, options.profiles)
-        if not set(tables) <= set(nodes.led_by_first()):
-            raise Failed("a leader has changed, so the counts are mixed; run it again on a quieter machine")
+        put(nodes.servers[0], range(WARM_UP_PUTS), at_once=1)
+        columns = ["entries", "node", "instructions of a put", "allocations", *CALLS]
+        print(f"| {' | '.join(columns)} |\n{'|---' * len(columns)}|")
+        new_keys = (range(first, first + PUTS) for first in itertools.count(WARM_UP_PUTS, PUTS))
+        for title in AT_ONCE:
+            if not any(measure(nodes, title, next(new_keys), options.profiles) for _ in range(ATTEMPTS)):
+                raise Failed("the leader keeps changing; run it again on a quieter machine")
 
 
 if __name__ == "__main__":

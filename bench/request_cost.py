@@ -7,6 +7,7 @@ in requests.
 """
 
 import argparse
+import itertools
 import pathlib
 import shutil
 
@@ -24,7 +25,7 @@ def profile_of(server: CountedServer, template: work.Template, rounds: int) -> p
     # Each run writes other values, since a put that changes nothing costs less.
     requests = [work.filled_in(template.text(server.port), number * 7919 % KEYS, rounds) for number in range(rounds * CONNECTIONS)]
     server.begin()
-    send_in_rounds(server.port, CONNECTIONS, (requests[first : first + CONNECTIONS] for first in range(0, len(requests), CONNECTIONS)))
+    send_in_rounds(server.port, CONNECTIONS, itertools.batched(requests, CONNECTIONS, strict=True))
     return server.end()
 
 
