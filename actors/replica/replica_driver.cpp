@@ -370,7 +370,7 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
     TurnPlace place = place_after_disk();
     // After its sync a follower usually only acknowledges, and a leader only goes on waiting for that. Either takes the committer
     // less time than waking a thread.
-    const bool is_short = lead_term_ == 0 || bytes <= kSmallProposalBytes;
+    const bool is_short = lead_term_ == 0 || (bytes <= kSmallProposalBytes && !replica_->serves_alone());
     place.here = is_short && TurnPass::current() && services_.sender && address_.partition;
     submission.committed = [mailbox = mailbox_, id = work.id, place = std::move(place)](const storage::Result<void>& result) {
       push_result(*mailbox, Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())}, place);
