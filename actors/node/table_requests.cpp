@@ -54,8 +54,14 @@ void TableRequests::answer_change(const api::Request& request, api::Result<api::
   if (!created && !request.switches_stream()) return done(std::move(result));
   const model::Table table = answer->table;
   const auto held = std::make_shared<std::pair<net::Done, api::Result<api::Answer>>>(std::move(done), std::move(result));
-  const auto then = [held] { held->first(std::move(held->second)); };
-  if (created) return health_.when_serving(table.id, then);
+  if (created) return health_.when_serving(table.id, [held] { held->first(std::move(held->second)); });
+  // A partition that has not followed may still write without records. The SDK's retry has the same id, and so waits again.
+  const auto then = [held, is_on = table.stream() != nullptr && !table.stream()->own](bool followed) {
+    if (followed || !is_on) return held->first(std::move(held->second));
+    held->first(api::internal_error(
+        "The stream was turned on, but a partition of the table has not followed yet, so it may miss writes until DescribeStream "
+        "shows the status ENABLED. See `stator cluster status`"));
+  };
   if (streams_.await_stream(table.name, api::stream_arn(request.region, table.name, table.streams.back()), then)) return;
   held->first(api::internal_error("The table was changed, but the node cannot wait for its partitions to follow"));
 }

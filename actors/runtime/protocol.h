@@ -51,11 +51,11 @@ struct LinkRequest {
 struct Join : LinkRequest {};
 // Decommission a node, give up a data folder, finalize a version, or split a table.
 struct Administer : LinkRequest {};
-// A stream was turned on or off: call `then` once all partitions have followed.
+// A stream was turned on or off: call `then` once all partitions have followed, or with false if they have not in time.
 struct AwaitStream {
   std::string table;
   std::string arn;
-  std::function<void()> then;
+  std::function<void(bool followed)> then;
 };
 
 }  // namespace message

@@ -43,17 +43,17 @@ class StreamsState final : public JobOwner {
 
   void handle(const message::AwaitStream& await) {
     const auto describe = api::describe_stream_call(await.arn);
-    if (!describe || scheduler_.size() >= kStreamsJobsMax) return await.then();
+    if (!describe || scheduler_.size() >= kStreamsJobsMax) return await.then(false);
     const JobTime now = JobClock::now();
     const auto ask = [&context = context_, call = *describe, then = await.then,
                       deadline = now + kStreamSwitchTimeout](const JobStep& step) {
-      const auto finish = [step, then] {
+      const auto finish = [step, then](bool followed) {
         step.finish_job();
-        then();
+        then(followed);
       };
-      if (JobClock::now() >= deadline) return finish();
+      if (JobClock::now() >= deadline) return finish(false);
       context.call(call, deadline, [finish](const api::Result<api::Answer>& described) {
-        if (stream_has_settled(described)) finish();
+        if (stream_has_settled(described)) finish(true);
       });
     };
     // Half an interval, so that the first tick after this message is not too early for it.
@@ -120,7 +120,7 @@ void StreamsActor::start(const JobRuntime& runtime, Parts parts) {
   mailbox_->attach(runtime.system.spawn<caf::detached>(std::move(behavior)));
 }
 
-bool StreamsActor::await_stream(std::string table, std::string arn, std::function<void()> then) {
+bool StreamsActor::await_stream(std::string table, std::string arn, std::function<void(bool followed)> then) {
   return mailbox_->request<StreamsProtocol>(message::AwaitStream{std::move(table), std::move(arn), std::move(then)});
 }
 

@@ -44,9 +44,9 @@ class StreamsActor final : public JobActor {
   };
   void start(const JobRuntime& runtime, Parts parts);
 
-  // Group 0 has turned the stream on or off. Calls `then` once its partitions have followed, or after three seconds. False: the
-  // actor is behind or has stopped, and `then` is not called.
-  [[nodiscard]] bool await_stream(std::string table, std::string arn, std::function<void()> then);
+  // Group 0 has turned the stream on or off. Calls `then` once its partitions have followed, or with false after three seconds.
+  // Returns false if the actor is behind or has stopped; `then` is not called in that case.
+  [[nodiscard]] bool await_stream(std::string table, std::string arn, std::function<void(bool followed)> then);
   // Blocks. Call it while the node still serves. Deliveries get `timeout` to end; another node repeats those that do not.
   void stop_triggers(std::chrono::milliseconds timeout);
   // Failing triggers and Kinesis destinations. Only the leader of group 0 knows them.

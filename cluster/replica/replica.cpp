@@ -246,13 +246,6 @@ void Replica::configure(const model::Table& table, uint64_t now_micros) {
 // -------------------------------------------------------------------------------------------------------
 
 void Replica::evaluate(Command command, uint64_t now_micros) {
-  // A stream shows nothing that was evaluated by a schema from before it began. UpdateTable waits for the partitions only for a
-  // few seconds, so its client may already count on the record. A deletion must not hold up the steps that release its locks.
-  const bool awaits_schema = lead_->proposed_schema > machine_->schema_version() || !lead_->outdated.empty();
-  if (awaits_schema && desired_table_->stream() != nullptr && desired_table_->deleted == model::Stamp{}) [[unlikely]] {
-    machine_->evaluated(command);
-    return lead_->outdated.push_back(std::move(command));
-  }
   if (machine_->waits(command, now_micros)) {
     ++lead_->parked;
     return;

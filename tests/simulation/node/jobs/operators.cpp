@@ -269,12 +269,14 @@ class OperatorTasks final : public Operators {
 
   void switch_stream(Client& client, Table& table) {
     table.without_stream.push_back({wall_time(), kForever});
-    world_.perform(client, "UpdateTable", table.request() + R"(,"StreamSpecification":{"StreamEnabled":false}})",
-                   {ErrorCode::kValidation});
-    client.pause(3 * kSecond);
-    world_.perform(client, "UpdateTable",
-                   table.request() + R"(,"StreamSpecification":{"StreamEnabled":true,"StreamViewType":"NEW_AND_OLD_IMAGES"}})",
-                   {ErrorCode::kValidation});
+    const std::string on = R"(,"StreamSpecification":{"StreamEnabled":true,"StreamViewType":"NEW_AND_OLD_IMAGES"}})";
+    // Only a success promises that the stream is complete. A refusal means that an earlier call has turned it on.
+    for (bool is_complete = false; !is_complete;) {
+      world_.perform(client, "UpdateTable", table.request() + R"(,"StreamSpecification":{"StreamEnabled":false}})",
+                     {ErrorCode::kValidation});
+      client.pause(3 * kSecond);
+      is_complete = world_.call(client, "UpdateTable", table.request() + on, {ErrorCode::kValidation}).ok();
+    }
     table.without_stream.back().to = wall_time();
   }
 

@@ -1,6 +1,5 @@
 // Goal: the only voter of a group at its limits: what it refuses, which schema it logs, how far its log is
 // cut, and how it stops for good.
-#include "cluster/items/stream_change.h"
 #include "cluster/replica/replica.h"
 #include "tests/unit/cluster/carrier.h"
 
@@ -163,20 +162,6 @@ TEST_F(ReplicaLimitsTest, AnOlderSchemaThatComesLaterIsPassedOver) {
   c.settle();
   ASSERT_TRUE(c.replica->serving());
   EXPECT_EQ(machine().table()->schema_version, 2u);
-}
-
-// UpdateTable returns after a few seconds even if a partition has no leader, or cannot commit.
-TEST_F(ReplicaLimitsTest, AWriteWaitsForTheSchemaThatTurnsAStreamOn) {
-  c.lead();
-  model::Table streamed = test_table(2);
-  streamed.streams = {{model::Stamp{c.now}, model::StreamView::kNewImage, {}}};
-  c.replica->configure(streamed, c.now);
-  const Token write = c.submit("PutItem", put("a", "1"));
-  c.take();
-  c.load_one();
-  c.settle();
-  EXPECT_TRUE(c.answered(write));
-  EXPECT_TRUE(is_kept(*c.log.back().data)) << "its entry has a stream record";
 }
 
 // The regression: the index that refused it was gone, which only the partition's log did not say yet.
