@@ -18,7 +18,7 @@
 namespace stator::simulated::jobs {
 namespace {
 
-constexpr uint64_t kJobRunsDefault = 12;
+constexpr uint64_t kJobRunsDefault = 16;
 // What runs of the default size have to reach, or they prove too little.
 constexpr const char* kJobProbes[] = {
     "transaction",
