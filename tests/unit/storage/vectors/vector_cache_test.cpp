@@ -85,7 +85,7 @@ TEST_F(VectorCacheTest, DefersGraphsOnlyWhileClientsAreLateAndWriteAndNobodySear
   for (int period = 0; period < 20; ++period) budget_.update({.late = 100, .all = 100});
   EXPECT_EQ(backlog_after_write(1001), 1U);
   EXPECT_TRUE(cache_->defers_graphs());
-  std::this_thread::sleep_for(kVectorBurstGap);
+  while (cache_->defers_graphs()) cache_->step();  // until the burst has ended
   settle();
   EXPECT_EQ(totals_.backlog, 0U);
   EXPECT_EQ(backlog_after_write(1002), 1U);
