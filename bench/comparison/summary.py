@@ -22,14 +22,14 @@ def leads(saved: dict[str, Raw]) -> str:
     if not {"put", "get"} <= times.keys():
         return ""
 
-    def over_fastest(kind: str) -> str:
-        lead, name = min((lead, name) for name, lead in times[kind].items())
-        return f"{lead:.1f} ({peers.described(name).title})"
-
     text = (
         f"With 100-byte items, one process serves {times['put'][LOCAL]:.1f} times the puts and {times['get'][LOCAL]:.1f} times the consistent "
-        f"reads of DynamoDB Local. Against the fastest compatible peers, the ratios are {over_fastest('put')} and {over_fastest('get')}."
+        "reads of DynamoDB Local."
     )
+    for kind, requests in (("put", "puts"), ("get", "reads")):
+        smallest, fastest = min((lead, name) for name, lead in times[kind].items())
+        if fastest != LOCAL:
+            text += f" It serves {smallest:.1f} times the {requests} of {peers.described(fastest).title}, the fastest compatible peer for those."
     if "cluster" in saved and (lead := cluster.lead_over_etcd(saved["cluster"])):
         many = cluster.lead_over_etcd(saved["cluster"], "partitions")
         split = f" on one partition, and {many:.1f} times on {cluster.MANY_PARTITIONS}" if many else ""
