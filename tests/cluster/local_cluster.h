@@ -19,8 +19,8 @@
 #include "net/link/link.h"
 #include "storage/files/env_memory.h"
 #include "tests/cluster/node_client.h"
+#include "tests/eventually.h"
 #include "tests/unit/net/reserved_ports.h"
-#include "tests/unit/actors/eventually.h"
 
 namespace stator::tests {
 

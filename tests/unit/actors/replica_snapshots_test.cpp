@@ -12,8 +12,8 @@
 #include "actors/replica/store_view.h"
 #include "actors/runtime/ticker.h"
 #include "storage/files/env_memory.h"
+#include "tests/eventually.h"
 #include "tests/unit/actors/test_owner.h"
-#include "tests/unit/actors/eventually.h"
 #include "tests/unit/cluster/cluster_testing.h"
 
 namespace stator::actors {

@@ -12,7 +12,7 @@
 #include "actors/runtime/blocking_pool.h"
 #include "actors/runtime/job_board.h"
 #include "api/json.h"
-#include "tests/unit/actors/eventually.h"
+#include "tests/eventually.h"
 
 namespace stator::actors {
 namespace {

@@ -18,7 +18,7 @@
 #include "actors/runtime/actor_system.h"
 #include "actors/runtime/inbox.h"
 #include "storage/files/env_memory.h"
-#include "tests/unit/actors/eventually.h"
+#include "tests/eventually.h"
 #include "tests/unit/actors/test_owner.h"
 #include "tests/unit/cluster/cluster_testing.h"
 

@@ -7,6 +7,7 @@
 
 #include "storage/scrubber.h"
 #include "storage/vectors/vector_cache.h"
+#include "tests/eventually.h"
 #include "tests/unit/storage/fixtures.h"
 #include "tests/unit/storage/vectors/vector_testing.h"
 
@@ -85,7 +86,11 @@ TEST_F(VectorCacheTest, DefersGraphsOnlyWhileClientsAreLateAndWriteAndNobodySear
   for (int period = 0; period < 20; ++period) budget_.update({.late = 100, .all = 100});
   EXPECT_EQ(backlog_after_write(1001), 1U);
   EXPECT_TRUE(cache_->defers_graphs());
-  while (cache_->defers_graphs()) cache_->step();  // until the burst has ended
+  const auto burst_has_ended = [this] {
+    cache_->step();
+    return !cache_->defers_graphs();
+  };
+  ASSERT_TRUE(tests::eventually(burst_has_ended));
   settle();
   EXPECT_EQ(totals_.backlog, 0U);
   EXPECT_EQ(backlog_after_write(1002), 1U);
