@@ -52,6 +52,7 @@ bool CompactionProbes::keep_within_spaces() {
 
 bool CompactionProbes::cover(StripeRange stripes) {
   if (!keep_within_spaces()) return false;
+  covered_ = stripes;
   StripedBatch batch(engine_.stripes());
   for (const Piece& piece : pieces_) {
     for (const std::string* end : {&piece.keys.from, &piece.keys.to}) {
@@ -63,6 +64,12 @@ bool CompactionProbes::cover(StripeRange stripes) {
 }
 
 bool CompactionProbes::probe() {
+  if (!probe_last_piece()) return false;
+  // A table that was being read when its compaction ended, if only by a probe, stays on disk until LevelDB writes the next one.
+  return !pieces_.empty() || engine_.flush_in_turn(covered_).ok();
+}
+
+bool CompactionProbes::probe_last_piece() {
   const auto is_gone = [this](const Piece& piece) {
     return !piece.table.empty() && !engine_.discarded_blocks(piece.stripe).has_blocks_of(piece.table);
   };

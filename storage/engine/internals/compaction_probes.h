@@ -35,16 +35,18 @@ class CompactionProbes {
   bool empty() const { return pieces_.empty(); }
   // Deletes the keys beside all probes, which are in `stripes`. Call it between add() and probe(). False: the engine has failed.
   bool cover(StripeRange stripes);
-  // Probes the last piece once, and removes it if it is finished. False: a read has failed.
+  // Probes the last piece once, and removes it if it is finished. False: a read or a write has failed.
   bool probe();
 
  private:
   bool keep_within_spaces();
+  bool probe_last_piece();
   std::string key_near(const std::string& key, char last) const;
 
   StripedEngine& engine_;
   const std::string nonce_;  // part of every key that is read or deleted here
   std::vector<Piece> pieces_;
+  StripeRange covered_;
   int rounds_ = 0;  // of probing the last piece
 };
 

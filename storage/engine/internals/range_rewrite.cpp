@@ -164,9 +164,7 @@ bool RangeRewrite::divide_at_tables(const Undivided& range) {
 
 RangeRewrite::Progress RangeRewrite::probe() {
   if (!probes_.probe()) return Progress::kFailed;
-  if (!probes_.empty()) return Progress::kMore;
-  // A table that was being read when its compaction ended stays on disk until LevelDB writes the next one.
-  return engine_.flush_in_turn(stripes()).ok() ? Progress::kDone : Progress::kFailed;
+  return probes_.empty() ? Progress::kDone : Progress::kMore;
 }
 
 }  // namespace stator::storage

@@ -61,9 +61,9 @@ class FullDiskDeletion : public testing::TestWithParam<size_t> {
   }
   // Each stripe gets a file in each of the levels 2 and 1, and three at level 0. Level 1 is then over its size. Every file
   // has rows of all partitions, which have a space each, between those of two small partitions that stay.
-  void fill(uint64_t partitions) {
+  void fill(uint64_t partitions, int flushes = 5) {
     for (uint64_t partition = 0; partition <= partitions + 1; ++partition) spaces_.push_back(items_->allocate_space().value());
-    for (int flush = 0; flush < 5; ++flush) {
+    for (int flush = 0; flush < flushes; ++flush) {
       put_rows(0, 10, 100);
       put_rows(partitions + 1, 10, 100);
       for (uint64_t partition = 1; partition <= partitions; ++partition)
@@ -172,6 +172,23 @@ TEST_P(FullDiskDeletion, ADeletionThatWaitsForAReaderLetsOthersPass) {
   transfer->reset();
   ASSERT_TRUE(delete_all());
   expect_freed();
+}
+
+// LevelDB removes such files only when it next writes a table, and a full disk refuses the writes that would lead to one.
+TEST_P(FullDiskDeletion, FreesFilesThatWereReadDuringTheirCompaction) {
+  fill(1, 1);
+  disk_.leave_free(5 * kDiskMib);
+  auto reader = items_->engine().stripe(1).iterate(nullptr, false);
+  drop(1);
+  // The last stripe is probed first.
+  while (items_->engine().stripe(0).approximate_bytes("", "\xff") > kFlushBytes / 2) {
+    ASSERT_TRUE(items_->delete_dropped_rows(500).value());
+    ASSERT_FALSE(items_->deletion_lacks_room());
+  }
+  ASSERT_LT(items_->approximate_bytes(spaces_[1]), full_bytes_ / 10);
+  reader.reset();
+  ASSERT_TRUE(delete_all());
+  EXPECT_LT(disk_.used_bytes(), full_bytes_ / 10);
 }
 
 TEST_P(FullDiskDeletion, ACopyOfAnotherPartitionHoldsUpOnlyRewrites) {
