@@ -10,6 +10,7 @@
 #include "actors/partition/partition_actor.h"
 #include "actors/replica/replica_opener.h"
 #include "actors/replica/store_view.h"
+#include "actors/runtime/actor_system.h"
 #include "actors/runtime/ticker.h"
 #include "storage/files/env_memory.h"
 #include "tests/eventually.h"
@@ -43,8 +44,7 @@ class Site final : public MessageSender {
   ~Site() override { stop(); }
 
   void start(bool first = false) {
-    config_.set("scheduler.max-threads", int64_t{1});
-    system_ = std::make_unique<caf::actor_system>(config_);
+    system_ = start_actor_system(1);
     auto opened_store = storage::Store::open(*files_, "/data");
     ASSERT_TRUE(opened_store.ok()) << opened_store.error().text();
     store_ = std::move(*opened_store);
@@ -144,8 +144,7 @@ class Site final : public MessageSender {
   DiskGuard disk_{[this] { return ++looks, free_bytes.load(); }, 1'000};
   std::unique_ptr<SnapshotService> snapshots_;
   std::atomic<std::shared_ptr<ReplicaMailbox>> mailbox_;
-  caf::actor_system_config config_;
-  std::unique_ptr<caf::actor_system> system_;
+  std::shared_ptr<caf::actor_system> system_;
   std::atomic<model::SpaceId> space_;
 };
 

@@ -8,6 +8,7 @@
 #include <future>
 
 #include "actors/router/router.h"
+#include "actors/runtime/actor_system.h"
 #include "storage/files/env_memory.h"
 #include "storage/store.h"
 #include "tests/unit/cluster/cluster_testing.h"
@@ -63,8 +64,7 @@ class RouterTest : public testing::Test, public Peers {
     auto store = storage::Store::open(*files_, "/data");
     ASSERT_TRUE(store.ok()) << store.error().text();
     store_ = std::move(*store);
-    config_.set("scheduler.max-threads", int64_t{1});
-    system_ = std::make_unique<caf::actor_system>(config_);
+    system_ = start_actor_system(1);
     router_ = std::make_unique<Router>(store_->items(), disk_, throttle_, this, metrics_, StreamServices{.readers = &readers_});
     router_->set_memory(memory_);
     router_->start(workers_ = std::make_shared<TurnQueue>(*system_), 2);
@@ -128,8 +128,7 @@ class RouterTest : public testing::Test, public Peers {
   DiskGuard disk_{[] { return UINT64_MAX; }, 0};
   Throttle throttle_{model::ThrottlingMode::kOff, [] { return RoutesPtr(); }, metrics_};
   storage::ReaderPool readers_{1};
-  caf::actor_system_config config_;
-  std::unique_ptr<caf::actor_system> system_;
+  std::shared_ptr<caf::actor_system> system_;
   std::shared_ptr<TurnQueue> workers_;
   NodeMemory memory_;
   std::unique_ptr<Router> router_;

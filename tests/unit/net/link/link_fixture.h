@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <map>
@@ -81,7 +82,7 @@ class TestNode final : public LinkHandler {
   std::map<model::NodeId, LinkIdentity> up_identities;
   std::vector<std::pair<model::NodeId, LinkClass>> drains;
   std::vector<std::pair<std::string, Reply>> held;
-  int requests = 0;
+  std::atomic<int> requests = 0;
 
   std::optional<std::string> refuse(const LinkIdentity& peer) override;
   void peer_up(const LinkIdentity& peer) override;
