@@ -162,7 +162,9 @@ def test_saved_results_fill_the_page_the_chart_and_the_headline(root):
     assert len(ElementTree.parse(root / "docs/reference/performance.svg").findall("{*}polyline")) == 2
     speed = publish.readme_item("Speed")
     headline = " ".join(speed.search(readme)[0].split())
-    assert re.findall(r"\d\.\d(?: \(.*?\))?", headline) == ["8.0", "6.0", "5.0 (dynalite 4)", "3.0 (Dynoxide)"]
+    assert re.findall(r"\d\.\d", headline) == ["8.0", "6.0", "5.0", "3.0"]
+    assert "5.0 times the puts of dynalite 4" in headline
+    assert "3.0 times the reads of Dynoxide" in headline
     assert speed.sub("", readme) == speed.sub("", (shared.ROOT / "README.md").read_text())
 
 
